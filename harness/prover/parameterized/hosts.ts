@@ -107,7 +107,7 @@ export class Hosts {
   /** Makes the interpreter treat the hosts as unbounded, until `resetInterpreter`. */
   activate(): this {
     mode.hasUnboundedHosts = true;
-    hostHooks.current = { equalLists };
+    hostHooks.current = { isHost: this.isHost, equalLists };
     return this;
   }
 

@@ -3,7 +3,7 @@
  *
  * - Each packet was sent by some step.
  * - Fields of a host's state have their first values, or those that the last step to change one of them has left.
- * - An element of a Set, or an entry of a Map, was there at first, or some step has put it there.
+ * - An element of a Set or of a list about hosts, or an entry of a Map, was there at first, or some step has put it there.
  *
  * Such a step is an *event*. It was enabled, and on a lossy network the packets that it has read are still in flight. So
  * invariants about packets apply to them, and they have a provenance of their own.
@@ -13,7 +13,7 @@
  */
 import { codeOf } from '../smt/erasure.ts';
 import { and, type Bool, exists, type Int, not, or, substitution, variable } from '../smt/terms.ts';
-import { all, equalValues, hasKey, type Items, valueAt } from '../symbolic/items.ts';
+import { all, equalValues, hasKey, hasLength, type Items, valueAt } from '../symbolic/items.ts';
 import { nestingOf, type Type } from '../symbolic/types.ts';
 import {
   Collection,
@@ -174,7 +174,7 @@ export class Provenance {
     };
     const ofEntries = (name: string): Bool => {
       const collection = state.fields[name];
-      if (!(collection instanceof Collection && collection.isKeyed)) return true;
+      if (!(collection instanceof Collection && hasMembers(collection))) return true;
       return all(collection.items, ({ key, value }) => {
         const has = ({ fields }: RecordValue): Bool | undefined =>
           hasEntry(fields[name], key, value);
@@ -194,10 +194,15 @@ export class Provenance {
   }
 }
 
-/** Returns `undefined` unless the value is a Set or Map. */
+/** The past of the elements of other lists, such as logs, is seldom of use. */
+const hasMembers = ({ isKeyed, items }: Collection): boolean =>
+  isKeyed || !hasLength(items) || items.every(({ value }) => isString(value));
+
+/** Returns `undefined` unless the value is a collection. */
 function hasEntry(collection: Value, key: Value, value: Value): Bool | undefined {
-  if (!(collection instanceof Collection && collection.isKeyed)) return undefined;
-  const { kind, items } = collection;
+  if (!(collection instanceof Collection)) return undefined;
+  const { kind, items, isKeyed } = collection;
+  if (!isKeyed) return not(all(items, (each) => not(equalValues(each.value, value))));
   return and(
     hasKey(items, key),
     kind === 'set' || equalValues(valueAt(items, key, NO_VALUE), value),

@@ -32,6 +32,7 @@ import {
   type Unknown,
   variable,
 } from '../smt/terms.ts';
+import { conformed } from '../symbolic/conformance.ts';
 import { context, type Execution, execute, reject, withField } from '../symbolic/context.ts';
 import { interpret, lower } from '../symbolic/heap.ts';
 import { arbitrary } from '../symbolic/inputs.ts';
@@ -169,7 +170,7 @@ export class ParameterizedSystem {
         listOf(role, (id) => stateOf(role, id)),
       );
     const hosts = this.hosts.roles.map((role) => new RecordValue({ states: listed(role) }));
-    return { ...rest, hosts, stateOf };
+    return { ...rest, ghost: conformed(rest.ghost, this.types.ghost), hosts, stateOf };
   }
 
   /** The states of all hosts, after one of them has changed its own. */
@@ -233,7 +234,11 @@ export class ParameterizedSystem {
   /** The first state of a host, whose choices depend on its id. It must run within that variable. */
   start(role: Role, id: Term): { readonly turn: Turn; readonly state: RecordValue } {
     const turn = this.#turn(role, id, `start${role.index}`, { kind: 'start', variables: [id] });
-    return { turn, state: startState(role.program, turn) };
+    return { turn, state: this.#conformed(role, startState(role.program, turn)) };
+  }
+
+  #conformed({ index }: Role, state: RecordValue): RecordValue {
+    return conformed(state, this.types.hosts[index] as Type) as RecordValue;
   }
 
   /** Runs a handler or a restart. With a scope, it must run within its variables. */
@@ -252,7 +257,7 @@ export class ParameterizedSystem {
       const durable = constantOf('durable', role.program.durable, this.hosts.contextOf(me, role));
       return restartedState(role.program, durable as readonly string[], before, each);
     };
-    const after = repeat(turn);
+    const after = this.#conformed(role, repeat(turn));
     const sends = turn.sends.map((item) => ({
       ...item,
       variables: item.variables.filter((each) => !scope?.variables.includes(each)),

@@ -7,12 +7,14 @@
 import type { SystemTypes } from '../proof/samples.ts';
 import { and, type Bool, implies, or } from '../smt/terms.ts';
 import { usesJson } from '../symbolic/captures.ts';
+import { isPlainName } from '../symbolic/dictionaries.ts';
 import { all, elementAt, hasLength, samePrimitive } from '../symbolic/items.ts';
-import { formatType, hasType, inferType, type Type, union } from '../symbolic/types.ts';
+import { constant, formatType, hasType, inferType, type Type, union } from '../symbolic/types.ts';
 import {
   alternativesOf,
   Collection,
   isString,
+  keyOfName,
   kindOf,
   NO_VALUE,
   RecordValue,
@@ -27,12 +29,23 @@ export interface NameType {
   readonly kind: 'string';
   readonly roles: readonly number[];
   readonly words: readonly string[];
+  readonly isPlain: boolean;
 }
+
+const nameType = (roles: Iterable<number>, words: readonly string[]): NameType => ({
+  kind: 'string',
+  roles: [...roles],
+  words,
+  isPlain: words.every(isPlainName),
+});
 
 export const isNameType = (type: Type): type is NameType => 'roles' in type;
 
 const wordOf = (type: Type): readonly string[] =>
   type.kind === 'constant' && typeof type.value === 'string' ? [type.value] : [];
+
+const hasNameIn = (type: Type, field: string): boolean =>
+  type.kind === 'record' && type.fields.some(([name, part]) => name === field && isNameType(part));
 
 /** Rebuilds a type from its leaves up. */
 function mapType(type: Type, transform: (part: Type) => Type): Type {
@@ -45,6 +58,32 @@ function mapType(type: Type, transform: (part: Type) => Type): Type {
     ...type,
     element: visit(type.element),
     ...(type.key && { key: visit(type.key) }),
+  });
+}
+
+/** Records become dictionaries if a key is a name, or if their keys are integers that vary. */
+function withDictionaries(root: Type, isName: (text: string) => boolean): Type {
+  const isInteger = ([name]: readonly [string, Type]): boolean => keyOfName(name) !== name;
+  const asDictionary = (part: Type): Type => {
+    if (part.kind !== 'record') return part;
+    const keys = part.fields.map(([name]): Type => {
+      const key = keyOfName(name);
+      if (typeof key === 'string') return constant(key);
+      return { kind: key < 0 ? 'integer' : 'natural' };
+    });
+    const element = joinTypes(part.fields.map(([, field]) => field));
+    return { kind: 'dictionary', key: joinTypes(keys), element };
+  };
+  const isNumbered = (part: Type): boolean =>
+    part.kind === 'record' && part.fields.every(isInteger);
+  return mapType(root, (type) => {
+    if (type.kind === 'record')
+      return type.fields.some(([name]) => isName(name)) ? asDictionary(type) : type;
+    if (type.kind !== 'union') return type;
+    const { parts } = type;
+    const isDictionary =
+      parts.some(({ kind }) => kind === 'dictionary') || parts.filter(isNumbered).length > 1;
+    return isDictionary ? joinTypes(parts.map(asDictionary)) : type;
   });
 }
 
@@ -61,11 +100,8 @@ export function guessTypes(runs: readonly Run[]): SystemTypes {
     const roles = new Set(strings.flatMap((text) => roleOf.get(text) ?? []));
     if (roles.size === 0) return type;
     const known = parts.find(isNameType);
-    const names: NameType = {
-      kind: 'string',
-      roles: [...roles.union(new Set(known?.roles))],
-      words: strings.filter((text) => !roleOf.has(text)),
-    };
+    const words = strings.filter((text) => !roleOf.has(text));
+    const names = nameType(roles.union(new Set(known?.roles)), words);
     return union([names, ...parts.filter((part) => wordOf(part).length === 0)]);
   };
   const withNamesInside = (type: Type): Type =>
@@ -74,16 +110,21 @@ export function guessTypes(runs: readonly Run[]): SystemTypes {
         return { ...part, fields: part.fields.map(([name, field]) => [name, withNames(field)]) };
       if (part.kind === 'tuple') return { ...part, parts: part.parts.map(withNames) };
       if (!('element' in part)) return part;
+      const element = withNames(part.element);
       return {
         ...part,
-        element: withNames(part.element),
+        element,
+        isDistinct: part.isDistinct === true && isNameType(element),
+        distinctBy: part.distinctBy?.filter((name) => hasNameIn(element, name)).slice(0, 1),
         ...(part.key && { key: withNames(part.key) }),
       };
     });
   const { code, messages, forgeable } = (runs[0] as Run).subject;
   const orderedFrom = usesJson(code) ? 0 : Number.POSITIVE_INFINITY;
-  const infer = (values: readonly unknown[], path: string, depth: number): Type =>
-    withNames(withNamesInside(inferType(values, [], path, orderedFrom + depth)));
+  const infer = (values: readonly unknown[], path: string, depth: number): Type => {
+    const type = inferType(values, [], path, orderedFrom + depth, []);
+    return withNames(withNamesInside(withDictionaries(type, (text) => roleOf.has(text))));
+  };
   const sampled = runs.map(({ roles, states }) => ({ roles, states }));
   const states = sampled.flatMap((run) => run.states);
   const statesOfRole = (role: number) =>
@@ -162,11 +203,14 @@ export const isTyped = (value: Value, type: Type, roles: readonly Role[]): Bool 
 /** A wider type that covers more of a value. Numbers stay natural and strings stay names for as long as that adds something. */
 export function widened(type: Type, value: Value, roles: readonly Role[]): Type {
   const own = typeOfValue(value, { covers: () => true, boundOf: () => undefined });
-  const anyName = (part: Type): NameType => ({
-    kind: 'string',
-    roles: roles.map(({ index }) => index),
-    words: isNameType(part) ? part.words : [],
-  });
+  const anyName = (part: Type): NameType =>
+    nameType(
+      roles.map(({ index }) => index),
+      isNameType(part) ? part.words : [],
+    );
+  const withRepeats = mapType(type, (part) =>
+    'element' in part ? { ...part, isDistinct: false, distinctBy: [] } : part,
+  );
   const hopeful = mapType(own, (part) => {
     if (part.kind === 'integer') return { kind: 'natural' };
     return part.kind === 'string' ? anyName(part) : part;
@@ -174,6 +218,7 @@ export function widened(type: Type, value: Value, roles: readonly Role[]): Type 
   const attempts = [
     joinTypes([mapType(type, (part) => (isNameType(part) ? anyName(part) : part)), hopeful]),
     joinTypes([type, own]),
+    withRepeats,
     joinTypes([mapType(type, (part) => (isNameType(part) ? { kind: 'string' } : part)), own]),
   ];
   return attempts.find((each) => showType(each, roles) !== showType(type, roles)) ?? type;

@@ -78,7 +78,7 @@ const bounded = (root: Value, position: string, bound: Bound): Bool =>
       const lengths = value.items.map(({ count }) => count === undefined || bound(LENGTH, count));
       const elements = all(value.items, ({ key, value: element }) =>
         and(
-          value.kind !== 'map' || bounded(key, `${position} keys`, bound),
+          !value.isKeyed || value.kind === 'set' || bounded(key, `${position} keys`, bound),
           bounded(element, `${position} values`, bound),
         ),
       );

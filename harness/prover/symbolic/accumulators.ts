@@ -7,6 +7,7 @@
  *     body, for an element x       probe                     value after the loop
  *     if (x > 0) found = true;     a hidden boolean          found ∨ ∃ x : x > 0
  *     best = Math.max(best, x);    a hidden number           the maximum of `best` and all x
+ *     if (x > 0) count++;          a hidden number           `count` plus the number of such x, with any number of hosts
  *     map.set(x, map.get(x) + 1);  hidden at all keys but x  at each key, the result of its iteration
  *
  * A probe must allow every kind of value that the cell may have. Comparing values of different kinds is simply false, so
@@ -31,12 +32,13 @@ import {
   not,
   or,
   type Sort,
+  subterms,
   type Term,
   type Unknown,
   variable,
 } from '../smt/terms.ts';
 import { extremumOf } from './approximation.ts';
-import { context, reject } from './context.ts';
+import { context, type Failure, mode, reject } from './context.ts';
 import { branch, split, unsupported } from './control.ts';
 import {
   areInLockstep,
@@ -50,9 +52,11 @@ import {
 import type { Cell } from './loopBody.ts';
 import { binary, isTruthy } from './operators.ts';
 import { SEALED_NAME } from './sealed.ts';
+import { exactLength } from './unboundedHosts.ts';
 import {
   alternativesOf,
   Collection,
+  entriesOfRecord,
   type Item,
   isInteger,
   itemOf,
@@ -74,7 +78,7 @@ export interface Change<Probe = Value, After = Probe> {
   readonly after: After;
 }
 
-type Direction = 'rises' | 'falls';
+type Direction = 'rises' | 'falls' | 'counts';
 
 /** A value of a cell, and what the body makes of it. */
 type Step = readonly [from: Value, to: Value];
@@ -89,6 +93,7 @@ interface MaybeInfinite {
 export class Accumulators {
   readonly #isLockstep: boolean;
   readonly #hidden = new Set<Unknown | undefined>();
+  readonly #counters = new Set<Term>();
   readonly #maybeInfinite = new Map<Value, MaybeInfinite>();
   readonly #directions = new Map<Cell, Direction>();
 
@@ -96,22 +101,25 @@ export class Accumulators {
     this.#isLockstep = areInLockstep(items);
   }
 
-  probeOf(before: Value, item: Item): Value {
+  probeOf(value: Value, item: Item): Value {
+    const before = emptyAsDictionary(value);
     if (before instanceof RecordValue || isKeyed(before)) return this.#hideOtherKeys(before, item);
     const values = alternativesOf(before).map(({ value }) => value);
     if (values.every(isInteger)) return this.#hide('number');
     if (values.every((value) => kindOf(value) === 'boolean')) return this.#hide('boolean');
     const [infinity, ...others] = values.filter((value) => !isInteger(value));
     if (!isInfinite(infinity) || others.length > 0) return rejectDependent();
-    const [isStillInfinite, number] = [this.#hide('boolean'), this.#hide('number')];
+    const isStillInfinite = this.#hide('boolean');
+    const number = this.#hide('number');
     const probe = merge(isStillInfinite, infinity, number);
     this.#maybeInfinite.set(probe, { infinity, isStillInfinite, number });
     return probe;
   }
 
   /** The value of a cell, or of one of its fields, after all elements of the item. */
-  finalValue({ cell, before, probe, after }: Change, item: Item): Value {
-    if (probe === after) return before;
+  finalValue({ cell, before: value, probe, after }: Change, item: Item): Value {
+    if (probe === after) return value;
+    const before = isKeyed(probe) ? emptyAsDictionary(value) : value;
     if (before instanceof RecordValue && probe instanceof RecordValue) {
       if (!(after instanceof RecordValue) || kindOf(after) !== kindOf(before))
         return rejectDependent();
@@ -141,9 +149,22 @@ export class Accumulators {
     const isHidden = isTerm(probe) && this.#hidden.has(probe.unknown);
     if (!isHidden || kindOf(after as Term) !== probe.sort) return rejectDependent();
     this.requireIndependent(after, probe);
+    if (mode.hasUnboundedHosts && !infinite && isInteger(after) && isIncremented(probe, after))
+      return this.#finalCount({ cell, before, probe, after }, item);
     return probe.sort === 'boolean'
       ? this.#finalFlag({ cell, before, probe, after: after as Bool }, item)
       : this.#finalExtremum({ cell, before, probe, after: after as Int }, item, infinite);
+  }
+
+  /** Rejects failures that depend on other iterations. A count lies between its first and its final value, which is checked. */
+  independentFailures(failures: readonly Failure[]): readonly Failure[] {
+    const isOfCount = ({ kind, isByConstant, condition }: Failure): boolean =>
+      kind === 'overflow'
+      && isByConstant === true
+      && termsOf(condition).some((term) => this.#counters.has(term));
+    const others = failures.filter((failure) => !isOfCount(failure));
+    for (const { condition } of others) this.requireIndependent(condition);
+    return others;
   }
 
   /** Rejects a value that mentions a hidden unknown. */
@@ -205,6 +226,23 @@ export class Accumulators {
     return and(before as Bool, forall(variables, from(true)));
   }
 
+  /** Guesses that the body is `if (guard) count++`. The solver must confirm the guess. */
+  #finalCount({ cell, before, probe, after }: Change<Term, Int>, item: Item): Value {
+    this.#requireOneDirection(cell, 'counts');
+    this.#counters.add(probe);
+    const { variables } = item;
+    const guard = and(item.guard, eq(replacing(probe, 0)(after), 1));
+    const any = variable('number');
+    const isGuessRight = eq(replacing(probe, any)(after), add(any, ite(guard, 1, 0)));
+    unsupported(
+      'a sum over unbounded data',
+      'Only count, by adding 1 or 0, or keep the sum in a field of the state.',
+      exists([...variables, any], and(item.guard, not(isGuessRight))),
+    );
+    const count = exactLength([{ variables, guard, value: undefined }]);
+    return binary('+', before, count ?? rejectDependent());
+  }
+
   /** Guesses that the body is `if (guard) best = max(best, candidate)`, or `min`. The solver must confirm the guess. */
   #finalExtremum(
     { cell, before, probe: best, after }: Change<Term, Int>,
@@ -252,7 +290,7 @@ const EXTREMA = {
 } as const;
 
 /** A maximum stays if it exceeds all else, so that `<=` holds only with `best` on side 1, the right. A minimum: 0. */
-function directionOf(best: Term, after: Int): Direction {
+function directionOf(best: Term, after: Int): keyof typeof EXTREMA {
   const staysOn = (side: 0 | 1): boolean =>
     rewriting(({ operator, args }) =>
       operator === '<=' && args.includes(best) ? args[side] === best : undefined,
@@ -273,6 +311,17 @@ function differOnlyAt(key: Term, a: Collection, b: Collection): boolean {
   };
   return a.kind === b.kind && isIdentical(atOtherKey(a), atOtherKey(b));
 }
+
+const isIncremented = (count: Term, after: Int): boolean =>
+  branchesOf(after).some(
+    (each) => isTerm(each) && each.operator === '+' && subterms(each).includes(count),
+  );
+
+/** A loop may add keys to `{}`. */
+const emptyAsDictionary = (value: Value): Value =>
+  mode.hasUnboundedHosts && value instanceof RecordValue && Object.keys(value.fields).length === 0
+    ? new Collection('dictionary', entriesOfRecord(value))
+    : value;
 
 const replacing = (old: Term, value: Expression) =>
   rewriting((term) => (term === old ? value : undefined));

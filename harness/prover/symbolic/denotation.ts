@@ -5,7 +5,7 @@ import type { Valuation } from '../smt/terms.ts';
 import { lower } from './heap.ts';
 import type { Items } from './items.ts';
 import { tiesIn, withSortKeys } from './sortKeys.ts';
-import { Collection, RecordValue, Union, type Value } from './values.ts';
+import { Collection, mapOfRecord, RecordValue, Union, type Value } from './values.ts';
 
 function denotesList(items: Items, real: readonly unknown[], model: Valuation): boolean {
   const ties = tiesIn(withSortKeys(items), model).map((tie) => [...tie]);
@@ -47,5 +47,7 @@ export function denotes(value: Value, real: unknown, model: Valuation): boolean 
     return denotesList(value.items, real, model);
   if (value instanceof Collection && value.kind === 'map' && real instanceof Map)
     return denotesMap(value.items, real, model);
+  if (value instanceof Collection && value.kind === 'dictionary' && kindOf(real) === 'record')
+    return denotesMap(value.items, mapOfRecord(real), model);
   return equal(lower(value, model), real);
 }

@@ -11,7 +11,10 @@
  * An `Item` stands for many elements. Those of several items may be interleaved: `xs.flatMap((x) => [x, -x])` has two
  * items. The body then runs once for each item, and these runs must commute.
  */
-import { and, apply, type Bool, eq, exists } from '../smt/terms.ts';
+
+import { codeOf, stringAt } from '../smt/erasure.ts';
+import { rewriting } from '../smt/rewriting.ts';
+import { and, apply, type Bool, eq, exists, type Term, variable } from '../smt/terms.ts';
 import { Accumulators, type Change, rejectDependent } from './accumulators.ts';
 import { keepBest } from './bestElement.ts';
 import {
@@ -46,18 +49,50 @@ import {
   NO_VALUE,
   renamed,
   sortKeyOf,
+  substitute,
+  termsOf,
+  uncountable,
   type Value,
 } from './values.ts';
 
 /** Runs a loop over an unbounded segment. Returns the exits, of which the first that applies is taken. */
 export function runExactLoop(segment: Segment, iteration: Iteration): readonly Exit[] {
+  const exits = tryExactLoop(segment, iteration);
+  if (!(exits instanceof Unsupported)) return exits;
+  const [item, other] = segment;
+  if (!mode.hasUnboundedHosts || other || exits.isAfterChange) throw exits;
+  // The body may change a Map at the name of a host.
+  const byName = withNameAsVariable(item);
+  const again = byName && tryExactLoop([byName], iteration);
+  if (again && !(again instanceof Unsupported)) return again;
+  if (again?.isAfterChange) throw again;
+  keepBest(item, iteration, exits);
+  return [];
+}
+
+function tryExactLoop(segment: Segment, iteration: Iteration): readonly Exit[] | Unsupported {
   const loop = new ExactLoop(segment, iteration);
   const exits = attempt(() => loop.run());
-  if (!(exits instanceof Unsupported)) return exits;
-  exits.isAfterChange ||= loop.hasTakenEffect;
-  if (!mode.hasUnboundedHosts || segment.length > 1 || loop.hasTakenEffect) throw exits;
-  keepBest(segment[0], iteration, exits);
-  return [];
+  if (exits instanceof Unsupported) exits.isAfterChange ||= loop.hasTakenEffect;
+  return exits;
+}
+
+/** The same elements, if the variable is the id of a host whose name they contain. */
+function withNameAsVariable(item: Item): Item | undefined {
+  const [id, other] = item.variables as [Term, Term?];
+  if (other || id.sort !== 'number' || !termsOf(item.value).includes(stringAt(id)))
+    return undefined;
+  const name = variable('string');
+  const element = instantiate({ ...item, sortKey: sortKeyOf(item) }, [codeOf(name)]);
+  const simplify = rewriting((term) => (term === stringAt(codeOf(name)) ? name : undefined));
+  if (uncountable.has(id)) uncountable.add(name);
+  return {
+    variables: [name],
+    guard: simplify(element.guard),
+    key: substitute(element.key, simplify),
+    value: substitute(element.value, simplify),
+    sortKey: element.sortKey,
+  };
 }
 
 /** `reduce`, over an unbounded segment. */
@@ -147,9 +182,9 @@ class ExactLoop {
     if (run.exits.length > 0) rejectExit();
     // The earlier runs may have read what this one changes.
     if (item !== this.#items[0] && known < this.#discoveries) rejectDependent();
-    for (const { condition } of context.failures.slice(start))
-      this.#accumulators.requireIndependent(condition);
+    const failures = context.failures.splice(start);
     const values = run.changes.map((change) => this.#accumulators.finalValue(change, item));
+    context.failures.splice(start, 0, ...this.#accumulators.independentFailures(failures));
     this.hasTakenEffect = true;
     for (const [index, { cell }] of run.changes.entries()) assign(cell, values[index]);
     return run;
@@ -221,7 +256,8 @@ class ExactLoop {
 
   /** Called for `set`, `add` and `push` in the body. Returns false if the collection is no output. */
   adds(collection: Collection, entries: Items): boolean {
-    if (collection.kind === 'map' || this.#cells.has(collection)) return false;
+    const hasValues = collection.isKeyed && collection.kind !== 'set';
+    if (hasValues || this.#cells.has(collection)) return false;
     const added = this.#outputs.get(collection);
     if (added === undefined) {
       this.#outputs.set(collection, []);

@@ -36,6 +36,7 @@ import {
   alternativesOf,
   Collection,
   continuesGroup,
+  entriesOfRecord,
   haveSameVariables,
   type Item,
   instantiate,
@@ -226,18 +227,24 @@ export const valueAt = (items: Items, key: Value, otherwise?: Value): Value =>
 /** Results of `visitedItems` for Sets, by their variables, which no other items have. */
 export const visitsOfSets = new WeakMap<Term, Items>();
 
+/** The keys of a Set in an unknown order, each for one value of the variable. They must be all strings or all integers. */
+export function keysAsOneItem(items: Items): Items | undefined {
+  const [sort, ...others] = new Set(
+    items.flatMap(({ key }) => alternativesOf(key).map(({ value }) => kindOf(value))),
+  );
+  if (sort === undefined) return [];
+  if (others.length > 0 || (sort !== 'string' && sort !== 'number')) return undefined;
+  const key = variable(sort);
+  return [{ variables: [key], guard: hasKey(items, key), key, value: key }];
+}
+
 /** The items that an iterator visits. Of a key that several items of a Set have, only the first occurrence counts. */
 export function visitedItems({ kind, items }: Collection): Items {
   if (kind !== 'set' || isBounded(items)) return items;
   if (items.length === 1 && items.every(isKeyedByVariable)) return items;
-  const [sort, ...others] = new Set(
-    items.flatMap(({ key }) => alternativesOf(key).map(({ value }) => kindOf(value))),
-  );
-  if (mode.hasUnboundedHosts && others.length === 0 && (sort === 'string' || sort === 'number')) {
-    // The order is lost, but each element has one value of the variable, so they can be counted.
-    const key = variable(sort);
-    return [{ variables: [key], guard: hasKey(items, key), key, value: key }];
-  }
+  // This loses the order, but the elements can be counted.
+  const fused = mode.hasUnboundedHosts && keysAsOneItem(items);
+  if (fused) return fused;
   const visited = items.map(renamed).map((item, index) => ({
     ...item,
     guard: and(item.guard, not(hasKey(items.slice(0, index), item.key))),
@@ -366,6 +373,9 @@ export function equalValues(a: Value, b: Value): Bool {
     }
     // A sealed value has an unknown type, so it may or may not equal any other.
     if (isSealed(x) !== isSealed(y)) return fresh('isEqual', 'boolean');
+    if (x instanceof RecordValue && kindOf(y) === 'dictionary')
+      return equalValues(new Collection('dictionary', entriesOfRecord(x)), y);
+    if (y instanceof RecordValue && kindOf(x) === 'dictionary') return equalValues(y, x);
     if (kindOf(x) !== kindOf(y)) return false;
     if (x instanceof RecordValue && y instanceof RecordValue) {
       return and(

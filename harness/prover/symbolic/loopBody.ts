@@ -74,7 +74,7 @@ export function addTo(collection: Collection, entries: Items): boolean {
   if (mayFill && region.loop?.adds?.(collection, entries)) return false;
   const { items, isKeyed } = collection;
   const after = isKeyed
-    ? [...withEntries(kind as 'map' | 'set', items, entries)]
+    ? [...withEntries(kind === 'set' ? 'set' : 'map', items, entries)]
     : [...items, ...entries];
   const order = orders.get(items);
   const [entry] = entries;

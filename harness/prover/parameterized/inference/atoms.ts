@@ -149,11 +149,12 @@ function areComparable(a: Operand, b: Operand): boolean {
   );
 }
 
-/** The keys of a Set or Map, or the elements of an array. */
-function memberOf({ type }: Operand): Operand | undefined {
+/** The keys of a Set or Map, or the elements of an array, or one field of those. */
+function memberOf({ type }: Operand, field?: string): Operand | undefined {
   if (!('element' in type)) return undefined;
-  const [member] = operandsOf('', type.key ?? type.element);
-  return member?.text === '' ? member : undefined;
+  const text = field === undefined ? '' : access('', field, false);
+  const members = operandsOf('', type.key ?? type.element);
+  return members.find((each) => each.text === text);
 }
 
 /** The values that Maps and arrays have at the keys, and the lengths of arrays. */
@@ -166,7 +167,12 @@ export function lookupsOf(operands: readonly Operand[]): readonly Operand[] {
       operandsOf(lookup, type.element, [...fields, ...key.fields], true).filter(
         ({ sort }) => sort !== 'collection',
       );
-    if (type.kind !== 'map')
+    if (type.isDistinct || type.distinctBy?.length)
+      return [
+        ...operandsOf(`${text}.length`, { kind: 'natural' }, fields),
+        ...operandsOf(`${text}[0]`, type.element, fields, true),
+      ];
+    if (type.key === undefined)
       return [
         ...operandsOf(`${text}.length`, { kind: 'natural' }, fields),
         ...keys
@@ -178,9 +184,15 @@ export function lookupsOf(operands: readonly Operand[]): readonly Operand[] {
     const member = memberOf(collection);
     return keys
       .filter((key) => member && areComparable(member, key))
-      .flatMap((key) => at(key, `${text}.get(${key.text})`));
+      .flatMap((key) =>
+        at(key, type.kind === 'map' ? `${text}.get(${key.text})` : `${text}[${key.text}]`),
+      );
   });
 }
+
+/** The source of the entries of a dictionary with integer keys. */
+export const numberedEntries = (text: string): string =>
+  `Object.entries(${text}).map(([key, value]) => [Number(key), value])`;
 
 export const truth = (text: string, fields: readonly string[], weight = 1): Atom => ({
   texts: [text, `!${text}`],
@@ -210,20 +222,29 @@ function ofCollection(
   totalOf: (roles: readonly number[]) => string,
 ): readonly Atom[] {
   const { text, type, fields } = collection;
-  const member = memberOf(collection);
-  if (member === undefined || type.kind === 'log') return [];
+  const [field] = ('element' in type && type.distinctBy) || [];
+  const member = memberOf(collection, field);
+  if (member === undefined || !('element' in type) || type.kind === 'log') return [];
+  const isDictionary = type.kind === 'dictionary';
   const method = type.kind === 'array' ? 'includes' : 'has';
+  const has = (key: string): string => {
+    if (field !== undefined)
+      return `${text}.some((each) => ${access('each', field, false)} === ${key})`;
+    return isDictionary ? `Object.hasOwn(${text}, ${key})` : `${text}.${method}(${key})`;
+  };
   const wanted = [
     ...operands.filter(
       (each) => each.sort !== 'collection' && !each.isOptional && areComparable(member, each),
     ),
     ...(member.sort === 'word' ? member.constants.map((each) => ({ text: each, fields: [] })) : []),
   ];
-  const memberships = wanted.map((each) =>
-    truth(`${text}.${method}(${each.text})`, [...fields, ...each.fields]),
-  );
-  if (type.kind === 'array') return memberships;
-  const size = { text: `${text}.size`, fields };
+  const memberships = wanted.map((each) => truth(has(each.text), [...fields, ...each.fields]));
+  if (type.kind === 'array' && !type.isDistinct && field === undefined) return memberships;
+  const list = isDictionary ? `Object.keys(${text})` : text;
+  const size = {
+    text: isDictionary || type.kind === 'array' ? `${list}.length` : `${text}.size`,
+    fields,
+  };
   if (!isNameType(member.type)) return memberships;
   const total = totalOf(member.type.roles);
   return [

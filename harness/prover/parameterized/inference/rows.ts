@@ -6,6 +6,7 @@
  */
 import type { Origins } from '../../smt/instantiation.ts';
 import type { AnyPacket, Fields } from '../../systems/subject.ts';
+import { numberedEntries } from './atoms.ts';
 import { PACKETS, type Scope } from './scopes.ts';
 import { compile, type Literal } from './source.ts';
 
@@ -55,8 +56,11 @@ function readerOf({ types, variables, atoms }: Scope): Reader {
   );
   const loops = variables.map((variable) => {
     const { name } = variable;
-    if (variable.kind === 'entry')
-      return `for (const [${name}Key, ${name}] of ${variable.collection.text}.entries()) {`;
+    if (variable.kind === 'entry') {
+      const { text, type } = variable.collection;
+      const entries = type.kind === 'dictionary' ? numberedEntries(text) : `${text}.entries()`;
+      return `for (const [${name}Key, ${name}] of ${entries}) {`;
+    }
     const exemption = variable.end ? `if (${name}.name !== ${variable.end}) continue;` : '';
     return `for (const ${name} of members[${variable.role.index}]) { ${exemption} const ${name}Index = ${name}.index;`;
   });

@@ -113,6 +113,7 @@ class Scopes {
         ({ type }) =>
           'element' in type
           && type.kind !== 'log'
+          && !type.isDistinct
           && !(type.key && partsOf(type.key).some(isNameType)),
       )
       .map((collection) => ({ kind: 'entry', name, collection }));
@@ -198,7 +199,10 @@ class Scopes {
     if (variable.kind === 'entry') {
       const { type, fields } = variable.collection;
       if (!('element' in type)) return [];
-      const key = type.kind === 'set' ? [] : operandsOf(`${name}Key`, type.key ?? NATURAL, fields);
+      const key =
+        type.kind === 'set' || type.distinctBy?.length
+          ? []
+          : operandsOf(`${name}Key`, type.key ?? NATURAL, fields);
       return asKeys([...key, ...operandsOf(name, type.element, fields)]);
     }
     const { role, end, isStateless } = variable;

@@ -2,7 +2,7 @@
 
 import type { InferredInvariant } from '../../proof/outcome.ts';
 import { type Invariant, TABLES } from '../invariants.ts';
-import { quote } from './atoms.ts';
+import { numberedEntries, quote } from './atoms.ts';
 import { listSource, PACKETS, type Scope, type Variable } from './scopes.ts';
 
 /** Twice the index of an atom, plus 1 if it is negated. */
@@ -28,6 +28,8 @@ function forEvery(variable: Variable, body: string): string {
   const { name } = variable;
   if (variable.kind === 'entry') {
     const { text, type } = variable.collection;
+    if (type.kind === 'dictionary')
+      return `${numberedEntries(text)}.every(([${name}Key, ${name}]) => ${body})`;
     if (type.kind === 'array')
       return `${text}.every((${name}${mentions(body, `${name}Key`) ? `, ${name}Key` : ''}) => ${body})`;
     return `[...${text}].every((${type.kind === 'map' ? `[${name}Key, ${name}]` : name}) => ${body})`;
