@@ -4,22 +4,23 @@ import { runInThisContext } from 'node:vm';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { hostContextOf } from '../../../protocol/framework/described/handlerRunner.ts';
+import { equal } from '../../../spec/framework/equal.ts';
 import { randomHandler } from '../../dev/testing/prover/symbolic/hostLoops.ts';
 import { compile } from '../../models/compile/compile.ts';
 import { Random } from '../../simulator/random.ts';
 import { FLEXIBLE_COUNT, Hosts } from '../parameterized/hosts.ts';
 import { NAMES } from '../smt/erasure.ts';
 import { Model } from '../smt/model.ts';
-import { and, apply, cached, not, or } from '../smt/terms.ts';
+import { and, apply, cached, or, TooLarge } from '../smt/terms.ts';
 import { attempt, execute, Unsupported } from './context.ts';
 import { stored } from './control.ts';
+import { denotes } from './denotation.ts';
 import { FIRST_EXIT } from './exactLoops.ts';
 import { resetInterpreter } from './globalState.ts';
 import { interpret, lift } from './heap.ts';
 import { arbitrary } from './inputs.ts';
-import { equalValues } from './items.ts';
 import { everyTieBreak, TIE } from './ties.ts';
-import { RecordValue } from './values.ts';
+import { RecordValue, termsOf, tuple } from './values.ts';
 
 /** Set `TEST_PROGRAMS` for a longer run, and `TEST_SEED` for other programs. */
 const PROGRAMS = Number(process.env['TEST_PROGRAMS'] ?? 400);
@@ -28,7 +29,7 @@ const { seed = 0 } = fc.readConfigureGlobal();
 const SIZES = [1, 2, 6];
 const NUMBERS = Array.from({ length: 18 }, (_, index) => index - 2);
 /** A formula leaves ties and unknown orders open. This many ways to decide them are tried. */
-const GUESSES = 100;
+const GUESSES = 3_000;
 
 const IDLE = { initial: () => ({}), actions: { idle() {} } };
 const COMMON = { name: 'idle', messages: {}, invariants: { any: () => true } };
@@ -38,13 +39,25 @@ const WITH_ROLES = compile({
   hosts: { first: 1, middle: [1], last: 1 },
   roles: { first: IDLE, middle: IDLE, last: IDLE },
 });
-const [NAME, NUMBER] = [{ kind: 'string' }, { kind: 'natural' }];
+const NAME = { kind: 'string' };
+const NUMBER = { kind: 'natural' };
+const REPLY = {
+  kind: 'record',
+  fields: [
+    ['from', NAME],
+    ['n', NUMBER],
+  ],
+};
 const STATE = {
   kind: 'record',
   fields: [
     ['seen', { kind: 'set', key: NAME, element: NAME }],
     ['votes', { kind: 'map', key: NAME, element: NUMBER }],
     ['log', { kind: 'array', element: NUMBER }],
+    ['queue', { kind: 'array', element: NAME, isDistinct: true }],
+    ['replies', { kind: 'array', element: REPLY, distinctBy: ['from'] }],
+    ['marks', { kind: 'dictionary', key: NAME, element: NUMBER }],
+    ['terms', { kind: 'dictionary', key: NUMBER, element: NAME }],
   ],
 };
 
@@ -55,7 +68,7 @@ function runSymbolically(handler, hasRoles: boolean) {
   hosts.activate();
   const me = apply({ name: 'me', sort: 'number', read: (inputs) => inputs.get('me') });
   const { fields } = hosts.contextOf(me, hosts.roles[Number(hasRoles)]);
-  const turn = new RecordValue({ ...fields, state: arbitrary(STATE, 'state') });
+  const turn = new RecordValue({ ...fields, equal: lift(equal), state: arbitrary(STATE, 'state') });
   // `stored` refuses results that only code can use, such as a size that is no term.
   return attempt(() => execute(() => stored(interpret(handler, turn))));
 }
@@ -69,9 +82,13 @@ function randomTurn(size: number, hasRoles: boolean, random: Random) {
     seen: new Set(some()),
     votes: new Map(some().map((name) => [name, random.below(4)])),
     log: some().map(() => random.below(4)),
+    queue: some(),
+    replies: some().map((from) => ({ from, n: random.below(4) })),
+    marks: Object.fromEntries(some().map((name) => [name, random.below(4)])),
+    terms: Object.fromEntries(some().map((name) => [random.below(4), name])),
   };
   const me = hosts[ids.indexOf(random.pick(flexible))];
-  return { ...hostContextOf({ hosts, settings: {} }, me), state, ids };
+  return { ...hostContextOf({ hosts, settings: {} }, me), state, ids, equal };
 }
 
 function modelOf({ hosts, me, state, ids }, random: Random): Model {
@@ -93,8 +110,16 @@ function modelOf({ hosts, me, state, ids }, random: Random): Model {
           return unknown.read?.(inputs, args, model);
         },
       ),
-    [...NUMBERS, ...hosts],
+    [...NUMBERS, ...hosts, 'all'],
   );
+}
+
+function resultOf(handler, turn): unknown {
+  try {
+    return handler(turn);
+  } catch (error) {
+    return error;
+  }
 }
 
 /** Returns whether the formula was compared with a real result at the largest size. */
@@ -104,17 +129,23 @@ function compare(source: string, random: Random): boolean {
   const symbolic = runSymbolically(handler, hasRoles);
   if (symbolic instanceof Unsupported) return false;
   const fails = or(...symbolic.failures.map(({ condition }) => condition));
+  // The real values of unknowns must satisfy their axioms.
+  const terms = termsOf(tuple(symbolic.result, fails));
+  const axioms = and(...terms.flatMap(({ unknown }) => unknown?.axioms ?? []));
   return SIZES.map((size) => {
     const turn = randomTurn(size, hasRoles, random);
-    if (modelOf(turn, random).holds(fails)) return false;
-    const real = handler(turn);
-    const differs = and(not(fails), not(equalValues(symbolic.result, lift(real))));
-    const guesses = Array.from({ length: GUESSES }, () => modelOf(turn, random));
+    const guesses = Array(GUESSES)
+      .keys()
+      .map(() => modelOf(turn, random));
+    const real = resultOf(handler, turn);
+    const agrees = (model: Model): boolean =>
+      (model.holds(fails) || denotes(symbolic.result, real, model)) && model.holds(axioms);
+    const model = guesses.find(agrees);
     expect(
-      guesses.every((model) => model.holds(differs)),
+      model,
       `${source}\n${inspect({ turn, real }, { depth: null, breakLength: Number.POSITIVE_INFINITY })}`,
-    ).toBe(false);
-    return true;
+    ).toBeDefined();
+    return !model.holds(fails);
   }).at(-1);
 }
 
@@ -124,6 +155,8 @@ test('formulas for any number of hosts agree with Node', { timeout: PROGRAMS * 1
     const random = new Random(seed + index);
     try {
       if (compare(randomHandler(random), random)) compared++;
+    } catch (error) {
+      if (!(error instanceof TooLarge)) throw error;
     } finally {
       resetInterpreter();
     }

@@ -45,7 +45,9 @@ function assumptionsOf({ claim, solver, results }: ClaimResult): readonly string
         ]
       : []),
     ...(results.some(({ outcome }) => 'isParameterized' in outcome)
-      ? ['no host has the empty string as its name']
+      ? [
+          'no name of a host is empty; none that is a key of a record is an integer or inherited, as `constructor` is',
+        ]
       : []),
     trustInProver(solver),
   ];

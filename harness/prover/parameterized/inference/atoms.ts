@@ -1,6 +1,12 @@
 /** # The facts of which candidate invariants consist, as source text */
 
-import { formatType, type Type, union } from '../../symbolic/types.ts';
+import {
+  type CollectionType,
+  enumerate,
+  formatType,
+  type Type,
+  union,
+} from '../../symbolic/types.ts';
 import { partsOf } from '../../symbolic/valueTypes.ts';
 import { isNameType } from '../types.ts';
 
@@ -28,6 +34,7 @@ export interface Atom {
 }
 
 const MAX_WORDS = 8;
+const MAX_COUNTED_WORDS = 2;
 
 export const quote = (value: unknown): string =>
   typeof value === 'string'
@@ -167,11 +174,7 @@ export function lookupsOf(operands: readonly Operand[]): readonly Operand[] {
       operandsOf(lookup, type.element, [...fields, ...key.fields], true).filter(
         ({ sort }) => sort !== 'collection',
       );
-    if (type.isDistinct || type.distinctBy?.length)
-      return [
-        ...operandsOf(`${text}.length`, { kind: 'natural' }, fields),
-        ...operandsOf(`${text}[0]`, type.element, fields, true),
-      ];
+    if (type.isDistinct || type.distinctBy?.length) return [];
     if (type.key === undefined)
       return [
         ...operandsOf(`${text}.length`, { kind: 'natural' }, fields),
@@ -239,19 +242,33 @@ function ofCollection(
     ...(member.sort === 'word' ? member.constants.map((each) => ({ text: each, fields: [] })) : []),
   ];
   const memberships = wanted.map((each) => truth(has(each.text), [...fields, ...each.fields]));
-  if (type.kind === 'array' && !type.isDistinct && field === undefined) return memberships;
-  const list = isDictionary ? `Object.keys(${text})` : text;
-  const size = {
-    text: isDictionary || type.kind === 'array' ? `${list}.length` : `${text}.size`,
-    fields,
-  };
   if (!isNameType(member.type)) return memberships;
   const total = totalOf(member.type.roles);
   return [
     ...memberships,
-    comparison({ text: `2 * ${size.text}`, fields }, '>', total, 1.2),
-    comparison(size, '===', total, 1.4),
-    comparison(size, '===', `${total} - 1`, 1.5),
+    ...sizesOf(text, type).flatMap((size) => [
+      comparison({ text: `2 * ${size}`, fields }, '>', total, 1.2),
+      comparison({ text: size, fields }, '===', total, 1.4),
+      comparison({ text: size, fields }, '===', `${total} - 1`, 1.5),
+    ]),
+  ];
+}
+
+/** The number of hosts in a collection, and of those that it maps to each word. */
+function sizesOf(
+  text: string,
+  { kind, element, isDistinct, distinctBy }: CollectionType,
+): readonly string[] {
+  if (kind === 'array')
+    return [isDistinct || distinctBy?.length ? `${text}.length` : `new Set(${text}).size`];
+  if (kind === 'set') return [`${text}.size`];
+  const values = kind === 'map' ? `[...${text}.values()]` : `Object.values(${text})`;
+  const words = element.kind === 'constant' ? [] : (enumerate(element) ?? []).filter(Boolean);
+  return [
+    kind === 'map' ? `${text}.size` : `Object.keys(${text}).length`,
+    ...words
+      .slice(0, MAX_COUNTED_WORDS)
+      .map((word) => `${values}.filter((each) => each === ${quote(word)}).length`),
   ];
 }
 

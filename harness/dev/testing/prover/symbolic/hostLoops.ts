@@ -9,7 +9,8 @@ interface Scope {
 
 const LOCALS = `let high = 0, low = Infinity, flag = false, name = me, best = { key: -1, name: me };
 const list = [], set = new Set(state.seen), numbers = new Set(), map = new Map(state.votes);
-const labels = new Map();
+const labels = new Map(), queue = [...state.queue], marks = { ...state.marks }, fresh = {};
+let count = 1, terms = state.terms;
 let record = { seen: state.seen, votes: state.votes };`;
 
 const OUTERMOST: Scope = { names: [], numbers: [] };
@@ -34,6 +35,16 @@ const OBSERVATIONS = {
   numbers: ['numbers.size', 'numbers.has(2)', 'Math.max(-1, ...numbers)', '[...numbers].length'],
   map: ['map.size', 'map.get(next)', 'map.get(me)', 'Math.max(-1, ...map.values())'],
   labels: ['labels.size', 'labels.get(1)', 'labels.has(2)', '(labels.get(0) === me)'],
+  count: ['count'],
+  queue: ['queue.length', 'queue[0]', 'queue[1]', 'queue.at(-1)', 'queue.indexOf(next)'],
+  marks: ['marks[me]', '(next in marks)', 'Object.keys(marks).length', 'marks.all'],
+  fresh: ['fresh[next]', 'Object.hasOwn(fresh, me)', 'Math.max(-1, ...Object.values(fresh))'],
+  terms: [
+    'terms[1]',
+    "terms['2']",
+    'Object.values(terms).length',
+    'Math.max(-1, ...Object.keys(terms).map(Number))',
+  ],
   record: [
     'record.seen.size',
     'record.seen.has(next)',
@@ -69,6 +80,60 @@ ${LOCALS}
 ${statements.join('\n')}
 return [${results.join(', ')}];
 }`;
+  }
+
+  /** A handler without statements, which observes lists and Sets. */
+  query(): string {
+    const result = this.#oneOf(
+      () => this.#element(OUTERMOST, this.#names(OUTERMOST, 2), 'names'),
+      () => this.#element(OUTERMOST, this.#numbers(OUTERMOST, 2), 'numbers'),
+      () => `${this.#names(OUTERMOST, 2)}.length + 0 >= hosts.length`,
+      () => `${this.#names(OUTERMOST, 1)}.indexOf(next)`,
+      () => `hosts.find((each) => each === ${this.#name(OUTERMOST)})`,
+      () => `equal(${this.#names(OUTERMOST, 1)}, ${this.#names(OUTERMOST, 1)})`,
+      () =>
+        `equal(state.marks, ${this.#oneOf('{}', '{ [me]: 1 }', '{ ...state.marks, [me]: 1 }')})`,
+      () =>
+        `${this.#set()}.${this.#oneOf('isSubsetOf', 'isSupersetOf', 'isDisjointFrom')}(${this.#set()})`,
+      () => `state.votes.values().${this.#oneOf('some', 'every', 'find')}((each) => each > 1)`,
+    );
+    return `({ hosts, others, me, next, state, equal }) => [${result}]`;
+  }
+
+  #set(): string {
+    return this.#oneOf(
+      'state.seen',
+      'new Set([me, next])',
+      () => `new Set(${this.#names(OUTERMOST, 0)})`,
+    );
+  }
+
+  #element(scope: Scope, list: string, kind: keyof Scope): string {
+    const condition = () => this.#callback(scope, kind, (each) => this.#condition(each));
+    return this.#oneOf(
+      `${list}[0]`,
+      `${list}[${this.#number(scope)}]`,
+      `${list}.at(${this.#oneOf('-1', '-2')})`,
+      `${list}[Math.floor(hosts.length / 2)]`,
+      () => `${list}.${this.#oneOf('find', 'findLast', 'findIndex')}(${condition()})`,
+    );
+  }
+
+  /** Some of these are no consistent orders. */
+  #comparator(scope: Scope, kind: keyof Scope): string {
+    const keyed = () => this.#callback(scope, kind, (each) => this.#number(each));
+    const key = `(${keyed()})`;
+    const other = `(${keyed()})`;
+    const body = this.#oneOf(
+      `${key}(a) - ${key}(b)`,
+      `${key}(b) - ${key}(a)`,
+      `${key}(a) - ${key}(b) || ${other}(b) - ${other}(a)`,
+      `${key}(a) > ${key}(b) ? -1 : ${key}(a) < ${key}(b) ? 1 : 0`,
+      'a < b ? -1 : 1',
+      'a === b ? 0 : a < b ? 1 : -1',
+      `${key}(a) - ${other}(b)`,
+    );
+    return `(a, b) => (${body})`;
   }
 
   #oneOf(...options: readonly (string | (() => string))[]): string {
@@ -130,7 +195,15 @@ return [${results.join(', ')}];
 
   #names(scope: Scope, depth: number): string {
     if (depth === 0)
-      return this.#oneOf('hosts', 'others', '[...state.seen]', '[...state.votes.keys()]');
+      return this.#oneOf(
+        'hosts',
+        'others',
+        '[...state.seen]',
+        '[...state.votes.keys()]',
+        'state.queue',
+        'Object.keys(state.marks)',
+        'state.replies.map(({ from }) => from)',
+      );
     const inner = () => this.#names(scope, depth - 1);
     const callback = (body: (each: Scope) => string) => this.#callback(scope, 'names', body);
     return this.#oneOf(
@@ -144,12 +217,24 @@ return [${results.join(', ')}];
       () => `[...${inner()}, ...${inner()}]`,
       () => `[...new Set(${inner()})]`,
       () => `[...new Set(${inner()}).add(${this.#name(scope)})]`,
+      () => `${inner()}.toSorted()`,
+      () => `${inner()}.toSorted(${this.#comparator(scope, 'names')})`,
+      () => `${inner()}.${this.#oneOf('toReversed()', 'slice(1)', 'slice(0, -1)', 'slice(0, 2)')}`,
+      () => `(${this.#condition(scope)} ? ${inner()} : ${inner()})`,
+      () =>
+        `[...${this.#set()}.${this.#oneOf('union', 'intersection', 'difference')}(${this.#set()})]`,
     );
   }
 
   #numbers(scope: Scope, depth: number): string {
     if (depth === 0)
-      return this.#oneOf('[...hosts.keys()]', 'state.log', '[...state.votes.values()]');
+      return this.#oneOf(
+        '[...hosts.keys()]',
+        'state.log',
+        '[...state.votes.values()]',
+        'Object.values(state.marks)',
+        'state.replies.map(({ n }) => n)',
+      );
     const inner = () => this.#numbers(scope, depth - 1);
     const callback = (body: (each: Scope) => string) => this.#callback(scope, 'numbers', body);
     const ofName = () => this.#callback(scope, 'names', (each) => this.#number(each));
@@ -159,6 +244,11 @@ return [${results.join(', ')}];
       () => `${inner()}.filter(${callback((each) => this.#condition(each))})`,
       () => `${inner()}.flatMap(${callback((each) => `[${this.#number(each)}, 1]`)})`,
       () => `[...new Set(${inner()})]`,
+      () => `${inner()}.toSorted(${this.#comparator(scope, 'numbers')})`,
+      () => `[${this.#number(scope)}, ...${inner()}].toSorted((a, b) => b - a)`,
+      () => `${inner()}.toReversed()`,
+      () =>
+        `hosts.flatMap(${this.#callback(scope, 'names', (each) => this.#numbers(each, depth - 1))})`,
     );
   }
 
@@ -194,6 +284,26 @@ return [${results.join(', ')}];
         `labels.set(${number}, ${name});`,
         `if (labels.get(${number} - 1) !== me) labels.set(${number}, ${name});`,
         `labels.delete(${number});`,
+      ],
+      count: [
+        'count++;',
+        `count += ${this.#condition(scope)} ? 1 : 0;`,
+        `count += ${number};`,
+        'count = count < 3 ? count + 1 : count;',
+      ],
+      queue: [`queue.push(${name});`, 'queue.shift();', 'queue.pop();', `queue.unshift(${name});`],
+      marks: [
+        `marks[${name}] = ${number};`,
+        `marks[${name}] = (marks[${name}] ?? 0) + 1;`,
+        `delete marks[${name}];`,
+        `marks.all = ${number};`,
+        `Object.assign(marks, Object.fromEntries(others.map((each) => [each, ${number}])));`,
+      ],
+      fresh: [`fresh[${name}] = ${number};`],
+      terms: [
+        `terms = { ...terms, [${number}]: ${name} };`,
+        `terms = { 2: me, ...terms };`,
+        `{ const { [${number}]: _, ...rest } = terms; terms = rest; }`,
       ],
       record: [
         `record = { ...record, seen: new Set(record.seen).add(${name}) };`,
@@ -245,6 +355,11 @@ return [${results.join(', ')}];
 
 /**
  * The source of a function of `hosts`, `others`, `me`, `next` and `state`, which returns a list of primitives. The state has
- * `seen`, a Set of names, `votes`, a Map from names to small numbers, and `log`, a list of small numbers.
+ * `seen`, a Set of names, `votes`, a Map from names to small numbers, and `log`, a list of small numbers. It also has
+ * `queue`, a list of distinct names, `replies`, a list of records that differ in `from`, `marks`, a record from names to small
+ * numbers, and `terms`, a record from small numbers to names.
  */
-export const randomHandler = (random: Random): string => new HandlerGenerator(random).handler();
+export function randomHandler(random: Random): string {
+  const generator = new HandlerGenerator(random);
+  return random.happens(0.5) ? generator.handler() : generator.query();
+}
