@@ -63,18 +63,26 @@ export {
   UnknownOwnerError,
 } from './sht/client/errors.ts';
 export { LockLostError, type LockOptions, type StoreLock } from './store/client/lock.ts';
+export type { CacheOptions, StoreCache } from './store/client/storeCache.ts';
 export {
   type ListOptions,
   type SetOptions,
   StoreClient,
   type TransactionOutcome,
+  type WriteOptions,
 } from './store/client/storeClient.ts';
 export { OperationFailedError } from './store/client/storeRequests.ts';
 export {
   ChangesForgottenError,
   type StoreChange,
+  type StoreCommit,
   type WatchOptions,
 } from './store/client/storeWatch.ts';
-export type { Condition, StoreEntry, StoreOperation } from './store/machine/storeMessages.ts';
+export type {
+  Condition,
+  StoreEntry,
+  StoreOperation,
+  StoreValue,
+} from './store/machine/storeMessages.ts';
 export { type StoreUser, StoreUsers } from './store/users.ts';
 export { UsageError } from './support/usageError.ts';

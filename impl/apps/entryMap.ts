@@ -6,6 +6,8 @@
  * more slowly. A snapshot has several entries per chunk. It may also have *records*: the store's other state, such as
  * timers, which `restore` passes to its caller.
  *
+ * An entry may have a *stamp* with its revision: see `stamps.ts`. Stamps are not charged to the budget.
+ *
  * Entries are packed into pages: see `pagedMap.ts`. Callers see a value as a string with one character per byte.
  *
  * Copying a long value would block the service, so it remains a view into its request, which contains little else.
@@ -13,7 +15,7 @@
 
 import { RECORD_MARK } from '../../spec/apps/storeMessages.ts';
 import { Limit } from '../framework/probes.ts';
-import type { EntryLimits } from './entryPage.ts';
+import type { EntryLimits, EntryPage } from './entryPage.ts';
 import {
   type ByteString,
   bufferOf,
@@ -26,6 +28,7 @@ import {
 import { PagedMap } from './pagedMap.ts';
 import type { Service, ServiceClass } from './service.ts';
 import { runToCompletion, StateTooLargeError } from './snapshots.ts';
+import { isStampAt, NO_STAMP, NUMBER_BYTES, readStampNumber, type Stamp } from './stamps.ts';
 
 /** The overhead charged to the budget per entry, on top of its key and value. */
 export const ENTRY_BYTES = 100;
@@ -70,6 +73,10 @@ export class EntryMap {
   /** The part of `#bytes` that is reserved for data other than entries. */
   #reserved = 0;
   #rejected = 0;
+  /** During a restore, whether the last item was an entry, so that a stamp may follow. */
+  #isAfterEntry = false;
+  /** The key of that entry, unless it was appended after all others. */
+  #insertedKey: ByteString | undefined;
 
   constructor(options: EntryMapOptions) {
     const { keyBytes = Number.POSITIVE_INFINITY, valueBytes = Number.POSITIVE_INFINITY } = options;
@@ -106,6 +113,14 @@ export class EntryMap {
     return this.#values.get(this.#encode(key));
   }
 
+  stampOf(key: string): Stamp | undefined {
+    return this.#values.stampOf(this.#encode(key));
+  }
+
+  get hasStamps(): boolean {
+    return this.#values.stampBytes > 0;
+  }
+
   /** No value is longer. */
   get maxValueBytes(): number {
     return this.#values.maxValueBytes;
@@ -123,7 +138,7 @@ export class EntryMap {
   }
 
   /** Sets a key. Returns false if the store would become too large. */
-  put(key: string, value: StoredValue): boolean {
+  put(key: string, value: StoredValue, stamp = NO_STAMP): boolean {
     const values = this.#values;
     const encoded = this.#encode(key);
     const previous = values.lengthOf(encoded);
@@ -133,7 +148,7 @@ export class EntryMap {
         : value.length - previous;
     if (this.#bytes + growth > this.#stateBytes) return this.#reject();
     if (previous === undefined && values.size >= this.#options.keys) return this.#reject();
-    values.set(encoded, value);
+    values.set(encoded, value, stamp);
     this.#bytes += growth;
     return true;
   }
@@ -161,6 +176,16 @@ export class EntryMap {
     return true;
   }
 
+  /** Deletes the keys whose bytes are from `from` up to `to`, or to the end. Returns their entries in order. */
+  deleteRange(from: ByteString, to: ByteString | undefined): readonly EntryPage[] {
+    const pages = this.#values.deleteRange(from, to);
+    for (const page of pages) {
+      for (let index = 0; index < page.count; index++)
+        this.#bytes -= ENTRY_BYTES + page.payloadBytesAt(index);
+    }
+    return pages;
+  }
+
   serialize(): Uint8Array {
     const bytes = Buffer.allocUnsafeSlow(this.#encodedBytes());
     let offset = 0;
@@ -186,12 +211,14 @@ export class EntryMap {
   }
 
   #encodedBytes(): number {
-    return this.#bytes - this.#reserved - this.size * (ENTRY_BYTES - ENCODED_ENTRY_BYTES);
+    const overhead = this.size * (ENTRY_BYTES - ENCODED_ENTRY_BYTES);
+    return this.#bytes - this.#reserved - overhead + this.#values.stampBytes;
   }
 
   /**
    * Loads serialised entries, yielding after about one chunk's worth. Throws if they are malformed. `onRecord` receives
-   * each record between entries, and returns the bytes to charge for it, or `undefined` if it is invalid.
+   * each record between entries, and returns the bytes to charge for it, or `undefined` if it is invalid. Entries that
+   * are validated have no stamps.
    */
   *restore(
     chunks: Iterable<Uint8Array>,
@@ -219,12 +246,19 @@ export class EntryMap {
     const { chunkBytes } = this.#options;
     let offset = from;
     while (offset < bytes.length && offset - from < chunkBytes) {
+      if (validate === undefined && isStampAt(bytes, offset)) {
+        if (!this.#restoreStampNumber(readStampNumber(bytes, offset)))
+          throw invalidState(offset, 'is a misplaced revision');
+        offset = this.#restoreRun(bytes, offset + NUMBER_BYTES);
+        continue;
+      }
       const isRecord =
         offset + LENGTH_BYTES <= bytes.length && bytes.readInt32BE(offset) === RECORD_MARK;
       // A record is laid out like an entry, with the mark instead of the key's length, and no key.
       const keyEnd = isRecord ? offset + LENGTH_BYTES : endOfField(bytes, offset);
       const end = keyEnd && endOfField(bytes, keyEnd);
       if (keyEnd === undefined || end === undefined) throw invalidState(offset, 'is truncated');
+      this.#isAfterEntry = !isRecord;
       if (isRecord) {
         const recordBytes = onRecord(bytes.subarray(keyEnd + LENGTH_BYTES, end));
         if (recordBytes === undefined) throw invalidState(offset, 'is an invalid record');
@@ -254,23 +288,39 @@ export class EntryMap {
     this.#bytes += ENTRY_BYTES + keyLength + valueLength;
     // Entries beyond the budget are only counted, to report the budget that is needed.
     if (this.isOverBudget) return undefined;
+    this.#insertedKey = undefined;
     // `append` returns 0 if, for example, the key is out of order or the last page is full.
     if (values.append(bytes.subarray(start, end), this.#entryLimits) === 0) {
       const key = bytes.toString('latin1', start + LENGTH_BYTES, keyEnd);
       if (values.lengthOf(key) !== undefined) return 'has a duplicate key';
       values.set(key, toStoredValue(bytes.subarray(keyEnd + LENGTH_BYTES, end)));
+      this.#insertedKey = key;
     }
     return values.size > this.#options.keys ? 'exceeds the maximum number of keys' : undefined;
+  }
+
+  /** Adds a number to the stamp of the last entry. Returns false if there is none, or its stamp cannot have the number. */
+  #restoreStampNumber(number: number): boolean {
+    if (!this.#isAfterEntry) return false;
+    if (this.isOverBudget) return true;
+    const values = this.#values;
+    const key = this.#insertedKey ?? values.lastKey;
+    const stamp = values.stampOf(key) as Stamp;
+    if (stamp.length > 1 || (stamp.length === 1 && number === 0)) return false;
+    values.set(key, values.get(key) as StoredValue, [...stamp, number]);
+    return true;
   }
 
   /** Loads up to a page of ascending entries at once, and returns the end offset. Stops before any that has a problem. */
   #restoreRun(bytes: Buffer, from: number): number {
     if (this.isOverBudget) return from;
-    const { size } = this;
+    const { size, stampBytes } = this.#values;
     // Each entry has at least ENCODED_ENTRY_BYTES, so a run of this length cannot add too many keys.
     const maxLength = (this.#options.keys - size) * ENCODED_ENTRY_BYTES;
     const length = this.#values.append(bytes.subarray(from, from + maxLength), this.#entryLimits);
-    this.#bytes += length + (this.size - size) * (ENTRY_BYTES - ENCODED_ENTRY_BYTES);
+    const overhead = (this.size - size) * (ENTRY_BYTES - ENCODED_ENTRY_BYTES);
+    this.#bytes += length + overhead - (this.#values.stampBytes - stampBytes);
+    if (length > 0) this.#insertedKey = undefined;
     return from + length;
   }
 

@@ -3,7 +3,7 @@
  *
  * Consecutive entries of a store in one buffer, sorted by key and encoded as in a snapshot:
  *
- *     the key's length (4 bytes), the key, the value's length (4), the value
+ *     the key's length (4 bytes), the key, the value's length (4), the value, its stamp (0, 8 or 16)
  *
  * A long value is *external*: it is kept beside the buffer, so that an insertion need not move it.
  */
@@ -15,6 +15,15 @@ import {
   readInt32,
   type StoredValue,
 } from './fields.ts';
+import {
+  encodeStamp,
+  isStampAt,
+  NO_STAMP,
+  NUMBER_BYTES,
+  readStampNumber,
+  type Stamp,
+  writeStamp,
+} from './stamps.ts';
 
 export interface EntryLimits {
   readonly keyBytes: number;
@@ -92,7 +101,27 @@ export class EntryPage {
 
   valueAt(index: number): StoredValue {
     const start = this.#keyEnd(index) + LENGTH_BYTES;
-    return this.#external?.[index] ?? readBytes(this.#buffer, start, this.#start(index + 1));
+    return (
+      this.#external?.[index] ?? readBytes(this.#buffer, start, start + this.valueLengthAt(index))
+    );
+  }
+
+  stampAt(index: number): Stamp {
+    const start = this.#stampStart(index);
+    const length = this.#start(index + 1) - start;
+    if (length === 0) return NO_STAMP;
+    const revision = readStampNumber(this.#buffer, start);
+    if (length === NUMBER_BYTES) return [revision];
+    return [revision, readStampNumber(this.#buffer, start + NUMBER_BYTES)];
+  }
+
+  stampBytesAt(index: number): number {
+    return this.#start(index + 1) - this.#stampStart(index);
+  }
+
+  /** The length of the key and the value together. */
+  payloadBytesAt(index: number): number {
+    return readInt32(this.#buffer, this.#start(index)) + this.valueLengthAt(index);
   }
 
   valueLengthAt(index: number): number {
@@ -104,30 +133,44 @@ export class EntryPage {
   }
 
   /** Inserts or replaces the entry at `found`, which is the result of {@link find}. */
-  write(found: number, key: ByteString, value: StoredValue, isExternal: boolean): void {
+  write(
+    found: number,
+    key: ByteString,
+    value: StoredValue,
+    stamp: Stamp,
+    isExternal: boolean,
+  ): void {
     const index = indexOf(found);
     if (found < 0) {
       this.#starts.splice(index, 0, this.#start(index));
       this.#external?.splice(index, 0, undefined);
     }
-    this.#resize(index, headBytesOf(key) + (isExternal ? 0 : value.length));
+    const internalBytes = isExternal ? 0 : value.length;
+    this.#resize(index, headBytesOf(key) + internalBytes + stamp.length * NUMBER_BYTES);
     const buffer = this.#buffer;
     if (found < 0) writeBytes(key, buffer, buffer.writeInt32BE(key.length, this.#start(index)));
     const valueStart = buffer.writeInt32BE(value.length, this.#keyEnd(index));
     if (isExternal || this.#external)
       this.#externalValues()[index] = isExternal ? value : undefined;
     if (!isExternal) writeBytes(value.toString('latin1'), buffer, valueStart);
+    writeStamp(stamp, buffer, valueStart + internalBytes);
   }
 
-  remove(index: number): void {
-    this.#resize(index, 0);
-    this.#starts.splice(index, 1);
-    this.#external?.splice(index, 1);
+  /** Removes the entries `[from, to)`. */
+  remove(from: number, to: number): void {
+    const starts = this.#starts;
+    const bytes = this.#start(to) - this.#start(from);
+    this.#buffer.copyWithin(this.#start(from), this.#start(to), this.usedBytes);
+    starts.splice(from, to - from);
+    for (let later = from; later < starts.length; later++)
+      starts[later] = (starts[later] as number) - bytes;
+    this.#external?.splice(from, to - from);
   }
 
   /**
    * Appends the encoded entries at the start of `source`, while they are complete, ascending and within the limits.
-   * Returns their length in bytes. The page must not be empty.
+   * Returns their length in bytes. The page must not be empty. Of a stamp, it takes only the revision, so the result may
+   * end before a number.
    */
   append(source: Buffer, { keyBytes, valueBytes }: EntryLimits): number {
     const { usedBytes } = this;
@@ -138,9 +181,10 @@ export class EntryPage {
     for (;;) {
       const keyEnd = endOfField(source, start);
       if (keyEnd === undefined || keyEnd - start - LENGTH_BYTES > keyBytes) break;
-      const end = endOfField(source, keyEnd);
+      let end = endOfField(source, keyEnd);
       if (end === undefined || end - keyEnd - LENGTH_BYTES > valueBytes) break;
       if (!hasLowerKey(start === 0 ? this.#buffer : source, previous, source, start)) break;
+      if (isStampAt(source, end)) end += NUMBER_BYTES;
       this.#starts.push(usedBytes + end);
       this.#external?.push(undefined);
       previous = start;
@@ -149,13 +193,13 @@ export class EntryPage {
     return source.copy(this.#buffer, usedBytes, 0, start);
   }
 
-  /** Appends the entries of another page, from the index `first` on. */
-  copyFrom(other: EntryPage, first: number): void {
-    const shift = this.usedBytes - other.#start(first);
-    this.#ensureCapacity(other.usedBytes + shift);
-    other.#buffer.copy(this.#buffer, this.usedBytes, other.#start(first), other.usedBytes);
+  /** Appends the entries `[from, to)` of another page. */
+  copyFrom(other: EntryPage, from: number, to = other.count): void {
+    const shift = this.usedBytes - other.#start(from);
+    this.#ensureCapacity(other.#start(to) + shift);
+    other.#buffer.copy(this.#buffer, this.usedBytes, other.#start(from), other.#start(to));
     const external = other.#external ? this.#externalValues() : this.#external;
-    for (let index = first; index < other.count; index++) {
+    for (let index = from; index < to; index++) {
       this.#starts.push(other.#start(index + 1) + shift);
       external?.push(other.#external?.[index]);
     }
@@ -167,18 +211,18 @@ export class EntryPage {
   }
 
   /**
-   * Encodes the entries `[from, end)`. An entry with an external value is a run by itself. Any other run ends before
-   * the next such entry, or at `to`.
+   * Encodes the entries `[from, end)`. An entry with an external value is encoded by itself. Other entries are one run, which ends
+   * before the next such entry, or at `to`.
    */
-  encodeRun(from: number, to: number): Run & { readonly end: number } {
+  encode(from: number, to: number): { readonly runs: readonly Run[]; readonly end: number } {
     const external = this.#external;
     const value = external?.[from];
     let end = external === undefined ? to : from + 1;
     while (value === undefined && end < to && external?.[end] === undefined) end++;
+    if (value !== undefined)
+      return { runs: encodeEntry(this.keyAt(from), value, this.stampAt(from)), end };
     const view = this.#buffer.subarray(this.#start(from), this.#start(end));
-    return value === undefined
-      ? { bytes: view, isView: true, end }
-      : { bytes: joinEntry(view, value), isView: false, end };
+    return { runs: [{ bytes: view, isView: true }], end };
   }
 
   /** Moves the later entries, so that this one has `bytes` bytes. */
@@ -210,6 +254,11 @@ export class EntryPage {
     return this.#starts[index] as number;
   }
 
+  #stampStart(index: number): number {
+    const isExternal = this.#external?.[index] !== undefined;
+    return this.#keyEnd(index) + LENGTH_BYTES + (isExternal ? 0 : this.valueLengthAt(index));
+  }
+
   #keyEnd(index: number): number {
     const start = this.#start(index);
     return start + LENGTH_BYTES + readInt32(this.#buffer, start);
@@ -228,10 +277,12 @@ function hasLowerKey(a: Buffer, aStart: number, b: Buffer, bStart: number): bool
   return aLength < bLength;
 }
 
-export function encodeEntry(key: ByteString, value: StoredValue): Uint8Array {
+/** The stamp is a run of its own, so that a long value need not be copied. */
+export function encodeEntry(key: ByteString, value: StoredValue, stamp: Stamp): readonly Run[] {
   const head = Buffer.allocUnsafe(headBytesOf(key));
   head.writeInt32BE(value.length, writeBytes(key, head, head.writeInt32BE(key.length)));
-  return joinEntry(head, value);
+  const entry = { bytes: joinEntry(head, value), isView: false };
+  return stamp.length === 0 ? [entry] : [entry, { bytes: encodeStamp(stamp), isView: false }];
 }
 
 /** Copies nothing if the value is still a view into its set request, where the same head precedes it. */

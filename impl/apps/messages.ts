@@ -163,9 +163,13 @@ export function oneOf<Table extends MessageTable>(
   const byNumber = new Map(rows.map((row) => [row.number, row]));
   return {
     size(message: Readonly<Record<string, unknown>> & OutgoingMessage<Table>) {
+      const row = byType.get(message.type);
+      if (row === undefined)
+        throw new TypeError(
+          `The type ${String(message.type)} is unknown here; use one of ${[...byType.keys()].join(', ')}`,
+        );
       let size = 4;
-      for (const { name, codec } of (byType.get(message.type) as TableRow).fields)
-        size += codec.size(message[name]);
+      for (const { name, codec } of row.fields) size += codec.size(message[name]);
       return size;
     },
     write(message: Readonly<Record<string, unknown>> & OutgoingMessage<Table>, bytes, offset) {

@@ -9,7 +9,8 @@ import type { Scratch } from '../framework/durable.ts';
 import { Probe } from '../framework/probes.ts';
 import { type EntryLimits, EntryPage, headBytesOf, indexOf } from './entryPage.ts';
 import type { ByteString, StoredValue } from './fields.ts';
-import { PagedSnapshot, type PageTail } from './pagedSnapshot.ts';
+import { isBelow, PagedSnapshot, type PageTail } from './pagedSnapshot.ts';
+import { NO_STAMP, NUMBER_BYTES, type Stamp } from './stamps.ts';
 
 /** A value is *external*, kept outside its page's buffer, unless a page can hold this many of its size. */
 const MIN_VALUES_PER_PAGE = 8;
@@ -32,6 +33,7 @@ export class PagedMap {
   readonly #bounds: ByteString[] = [''];
   readonly #snapshots = new Set<PagedSnapshot>();
   #size = 0;
+  #stampBytes = 0;
   #maxValueBytes = 0;
   /** The last `#seek`: its key, its page, and the key's index there, or `~index` of where an absent key belongs. */
   #soughtKey: ByteString | undefined;
@@ -47,6 +49,17 @@ export class PagedMap {
 
   get size(): number {
     return this.#size;
+  }
+
+  /** The size of all stamps. */
+  get stampBytes(): number {
+    return this.#stampBytes;
+  }
+
+  /** The map must not be empty. */
+  get lastKey(): ByteString {
+    const last = this.#page(this.#pages.length - 1);
+    return last.keyAt(last.count - 1);
   }
 
   /** No value is longer. It never decreases. */
@@ -65,14 +78,21 @@ export class PagedMap {
     return this.#found < 0 ? undefined : page.valueLengthAt(this.#found);
   }
 
-  set(key: ByteString, value: StoredValue): void {
+  stampOf(key: ByteString): Stamp | undefined {
+    const page = this.#seek(key);
+    return this.#found < 0 ? undefined : page.stampAt(this.#found);
+  }
+
+  set(key: ByteString, value: StoredValue, stamp = NO_STAMP): void {
     if (value.length > this.#maxValueBytes) this.#maxValueBytes = value.length;
     const isExternal = value.length > this.#maxInternalBytes;
-    const bytes = headBytesOf(key) + (isExternal ? 0 : value.length);
+    const stampBytes = stamp.length * NUMBER_BYTES;
+    const bytes = headBytesOf(key) + (isExternal ? 0 : value.length) + stampBytes;
     while (!this.#fits(this.#seek(key), bytes)) this.#split(key, bytes);
     const page = this.#seekForChange(key);
     const { usedBytes } = page;
-    page.write(this.#found, key, value, isExternal);
+    this.#stampBytes += stampBytes - (this.#found < 0 ? 0 : page.stampBytesAt(this.#found));
+    page.write(this.#found, key, value, stamp, isExternal);
     if (this.#found < 0) this.#size++;
     if (page.usedBytes < usedBytes) this.#compact();
   }
@@ -80,8 +100,35 @@ export class PagedMap {
   delete(key: ByteString): void {
     this.#seek(key);
     if (this.#found < 0) return;
-    this.#seekForChange(key).remove(this.#found);
-    this.#size--;
+    this.#remove(this.#seekForChange(key), this.#found, this.#found + 1);
+  }
+
+  /** Deletes the keys from `from` up to `to`, or to the end. Returns their entries in order, in pages of their own. */
+  deleteRange(from: ByteString, to: ByteString | undefined): readonly EntryPage[] {
+    const deleted: EntryPage[] = [];
+    for (let next: ByteString | undefined = from; next !== undefined && isBelow(next, to);) {
+      const { page, firstIndex, end }: PageTail = this.#tailFrom(next);
+      const endIndex = to === undefined ? page.count : indexOf(page.find(to));
+      next = end;
+      if (endIndex <= firstIndex) continue;
+      for (const snapshot of this.#snapshots) {
+        for (let index = firstIndex; index < endIndex; index++)
+          snapshot.beforeChange(page.keyAt(index), true, { page, firstIndex: index, end });
+      }
+      const copy = new EntryPage(0);
+      copy.copyFrom(page, firstIndex, endIndex);
+      deleted.push(copy);
+      this.#soughtKey = undefined;
+      this.#remove(page, firstIndex, endIndex);
+    }
+    return deleted;
+  }
+
+  /** Removes the entries `[from, to)` of the sought page. */
+  #remove(page: EntryPage, from: number, to: number): void {
+    for (let index = from; index < to; index++) this.#stampBytes -= page.stampBytesAt(index);
+    page.remove(from, to);
+    this.#size -= to - from;
     this.#compact();
   }
 
@@ -98,6 +145,8 @@ export class PagedMap {
     const limits = { keyBytes, valueBytes: Math.min(valueBytes, this.#maxInternalBytes) };
     const length = last.append(source.subarray(0, freeBytes), limits);
     this.#size += last.count - count;
+    for (let index = count; index < last.count; index++)
+      this.#stampBytes += last.stampBytesAt(index);
     this.#maxValueBytes = Math.max(this.#maxValueBytes, limits.valueBytes);
     this.#soughtKey = undefined;
     return length;
@@ -117,8 +166,8 @@ export class PagedMap {
   *encode(): Generator<Uint8Array> {
     for (const page of this.#pages) {
       for (let index = 0; index < page.count;) {
-        const { bytes, end } = page.encodeRun(index, page.count);
-        yield bytes;
+        const { runs, end } = page.encode(index, page.count);
+        for (const { bytes } of runs) yield bytes;
         index = end;
       }
     }

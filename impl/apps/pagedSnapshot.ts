@@ -10,6 +10,7 @@ import { type EntryPage, encodeEntry, indexOf, type Run } from './entryPage.ts';
 import type { ByteString, StoredValue } from './fields.ts';
 import { OrderedKeys } from './orderedKeys.ts';
 import { LargeMap } from './snapshotMap.ts';
+import type { Stamp } from './stamps.ts';
 
 /** The rest of a live page. */
 export interface PageTail {
@@ -32,7 +33,12 @@ class Gap {
   }
 }
 
-const isBelow = (key: ByteString, end: ByteString | undefined): boolean =>
+interface SavedEntry {
+  readonly value: StoredValue;
+  readonly stamp: Stamp;
+}
+
+export const isBelow = (key: ByteString, end: ByteString | undefined): boolean =>
   end === undefined || key < end;
 
 const successor = (key: ByteString): ByteString => `${key}\0`;
@@ -74,13 +80,14 @@ export class PagedSnapshot {
   /** All lower keys have been read. Undefined at the end. */
   #cursor: ByteString | undefined = '';
   /** The saved value or gap of unread keys that have changed. `#changedKeys` has the same keys, in order. */
-  readonly #previous = new LargeMap<ByteString, StoredValue | Gap>();
+  readonly #previous = new LargeMap<ByteString, SavedEntry | Gap>();
   readonly #changedKeys = new OrderedKeys();
 
   /** Called before a key changes. The tail begins where the key is, or belongs. */
   beforeChange(key: ByteString, exists: boolean, { page, firstIndex, end }: PageTail): void {
     if (isBelow(key, this.#cursor) || this.#isRecorded(key)) return;
-    if (exists) this.#previous.set(key, page.valueAt(firstIndex));
+    if (exists)
+      this.#previous.set(key, { value: page.valueAt(firstIndex), stamp: page.stampAt(firstIndex) });
     else {
       const nextLive = firstIndex < page.count ? page.keyAt(firstIndex) : end;
       this.#previous.set(key, this.#gapFrom(key, nextLive));
@@ -106,8 +113,8 @@ export class PagedSnapshot {
     return next;
   }
 
-  #take(key: ByteString): StoredValue | Gap {
-    const previous = this.#previous.get(key) as StoredValue | Gap;
+  #take(key: ByteString): SavedEntry | Gap {
+    const previous = this.#previous.get(key) as SavedEntry | Gap;
     this.#previous.delete(key);
     this.#changedKeys.delete(key);
     return previous;
@@ -127,38 +134,38 @@ export class PagedSnapshot {
         scratch = yield chunk.take(scratch);
         continue;
       }
-      const run = this.#advance(tail);
-      if (run === undefined) continue;
-      // So a run that does not fit is not a view: it has a saved or an external value.
-      if (!chunk.fits(run.bytes.length)) scratch = yield chunk.take(scratch);
-      // Views must be copied. Any other run that fills a chunk is yielded without a copy.
-      if (run.isView || run.bytes.length < chunkBytes) chunk.add(run.bytes);
-      else scratch = yield run.bytes;
+      for (const run of this.#advance(tail)) {
+        // So a run that does not fit is not a view: it has a saved or an external value, or its stamp.
+        if (!chunk.fits(run.bytes.length)) scratch = yield chunk.take(scratch);
+        // Views must be copied. Any other run that fills a chunk is yielded without a copy.
+        if (run.isView || run.bytes.length < chunkBytes) chunk.add(run.bytes);
+        else scratch = yield run.bytes;
+      }
     }
     if (chunk.length > 0) yield chunk.take(scratch);
   }
 
   /** Moves the cursor past a run of unchanged entries, a changed key or a gap. Returns the entries that it has passed. */
-  #advance({ page, firstIndex, end }: PageTail): Run | undefined {
+  #advance({ page, firstIndex, end }: PageTail): readonly Run[] {
     const changed = this.#changedKeys.first;
     const hasChange = changed !== undefined && isBelow(changed, end);
     const unchangedEnd = hasChange ? indexOf(page.find(changed)) : page.count;
     if (firstIndex < unchangedEnd) {
-      const run = page.encodeRun(firstIndex, unchangedEnd);
-      const isPageDone = !hasChange && run.end === page.count;
-      this.#cursor = isPageDone ? end : successor(page.keyAt(run.end - 1));
-      return run;
+      const encoded = page.encode(firstIndex, unchangedEnd);
+      const isPageDone = !hasChange && encoded.end === page.count;
+      this.#cursor = isPageDone ? end : successor(page.keyAt(encoded.end - 1));
+      return encoded.runs;
     }
     if (!hasChange) {
       this.#cursor = end;
-      return undefined;
+      return [];
     }
     const previous = this.#take(changed);
     if (previous instanceof Gap) {
       this.#cursor = previous.end;
-      return undefined;
+      return [];
     }
     this.#cursor = successor(changed);
-    return { bytes: encodeEntry(changed, previous), isView: false };
+    return encodeEntry(changed, previous.value, previous.stamp);
   }
 }

@@ -343,7 +343,9 @@ function setMissing(name: string, pairs: readonly Buffer[]): RequestPlan | Error
 }
 
 /** Pairs up alternating keys and values. Returns `undefined` if the last value is missing. */
-function toSetOperations(pairs: readonly Buffer[]): readonly StoreOperation[] | undefined {
+function toSetOperations(
+  pairs: readonly Buffer[],
+): readonly (StoreOperation & { readonly type: 'set' })[] | undefined {
   if (pairs.length % 2 === 1) return undefined;
   return pairs.flatMap((key, position) => {
     const value = position % 2 === 0 ? pairs[position + 1] : undefined;

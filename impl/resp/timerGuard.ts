@@ -173,8 +173,12 @@ const transactionOf = (
 ): Transaction => ({ type: 'transaction', conditions, operations, otherwise });
 
 /** Redis commands use no other requests than operations, transactions and reads. */
-const asTransaction = (write: BatchedRequest): Transaction =>
-  write.type === 'transaction' ? write : transactionOf([], [write as StoreOperation]);
+const asTransaction = (write: BatchedRequest) =>
+  (write.type === 'transaction' ? write : transactionOf([], [write as StoreOperation])) as Omit<
+    Transaction,
+    'operations' | 'otherwise'
+  >
+    & Record<'operations' | 'otherwise', readonly Extract<StoreOperation, { key: unknown }>[]>;
 
 /** True if the write can take further conditions, and has no effect if one fails. */
 function acceptsGuard(guard: readonly Condition[], write: BatchedRequest): boolean {

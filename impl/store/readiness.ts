@@ -3,7 +3,7 @@
  *
  * Until its own store has been upgraded and has executed the {@link StoreSetup}, a server would reject most requests, or
  * serve the keys and revisions of a backup. So client requests wait in their inboxes until then. Everything received later
- * is ordered after the setup.
+ * is ordered after the setup. They also wait briefly for a further upgrade that is imminent, as in a new service.
  *
  * A lagging server may not know a recently added user. So it rejects an unknown key only while it is in contact with a
  * quorum and has caught up with it. Otherwise the store decides when it executes the request.
@@ -19,7 +19,7 @@ import type { StoreSetup } from './setup.ts';
 /** How long a follower that has caught up waits for the leader's setup, in milliseconds. */
 const SETUP_TIMEOUT_MS = 1_000;
 
-/** From this version on, a store serves every call. */
+/** From this version on, a store serves the calls of the previous release. */
 const COMPLETE_VERSION = REQUESTS.enqueue.since;
 
 type Network = Pick<Transport, 'clients' | 'servers'>;
@@ -30,6 +30,9 @@ export class Readiness {
   readonly #requests: LocalRequests;
   readonly #setup: StoreSetup;
   readonly #replica: () => Replica | undefined;
+  readonly #isUpgradeImminent: () => boolean;
+  /** When the store was first seen to be set up. */
+  #setUpAt: number | undefined;
   /** How many operations the replica had executed when it started. */
   #recovered: number | undefined;
   /** Since when the replica has been idle, waiting only for the setup. */
@@ -41,11 +44,13 @@ export class Readiness {
     requests: LocalRequests,
     setup: StoreSetup,
     replica: () => Replica | undefined,
+    isUpgradeImminent: () => boolean,
   ) {
     this.#network = network;
     this.#requests = requests;
     this.#setup = setup;
     this.#replica = replica;
+    this.#isUpgradeImminent = isUpgradeImminent;
     network.clients.deferNew();
   }
 
@@ -68,7 +73,11 @@ export class Readiness {
     this.#recovered ??= replica?.executor.operationsComplete;
     if (this.#isServing || replica === undefined) return;
     const store = replica.executor.app as StoreStateMachine;
-    this.#isServing = store.version >= COMPLETE_VERSION && this.#setup.isDone(store);
+    if (store.version >= COMPLETE_VERSION && this.#setup.isDone(store)) {
+      const now = monotonicClock();
+      this.#setUpAt ??= now;
+      this.#isServing = !this.#isUpgradeImminent() || now - this.#setUpAt >= SETUP_TIMEOUT_MS;
+    }
     if (this.#isServing) this.#network.clients.admitDeferred();
     else this.#watchLeader(replica);
   }

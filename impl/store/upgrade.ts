@@ -77,6 +77,11 @@ export class Upgrade {
     this.#agreement.announce(data.requestsVersion);
   }
 
+  /** True if all members allow a version that the store does not have yet. */
+  get isImminent(): boolean {
+    return this.#agreement.required > (this.#replica.store()?.version ?? 1);
+  }
+
   begin(print: (line: string) => void): void {
     this.#print = print;
     this.#timer = setInterval(() => this.check(), POLL_INTERVAL_MS);

@@ -84,7 +84,7 @@ const BLOCKED_INTERVAL_MS = 2;
 const POLL_REJECTED = encodeReply({ type: 'full' });
 /** Overhead charged per queued poll, in bytes. */
 const POLL_OVERHEAD = 200;
-/** Every reply without changes has the length of this one, whatever its revision, so it need not be decoded. */
+/** Every reply without changes or commits has the length of this one, whatever its revision, so it need not be decoded. */
 const NO_CHANGES = encodeReply({ type: 'changed', revision: 0, changes: [] });
 
 interface Poll {
@@ -95,8 +95,10 @@ interface Poll {
   /** The key of the user whose rights apply. */
   readonly user: ByteString | undefined;
   readonly prefix: ByteString;
-  /** Whether it waits for a change of the single key `prefix`: see {@link keyPoll}. */
-  readonly isForKey: boolean;
+  /** The type of its request. A `batch` waits for a change of one key: see {@link keyPoll}. */
+  readonly type: 'changes' | 'commits' | 'batch' | 'turn';
+  /** Whether only the key that equals `prefix` matches. */
+  readonly isKey: boolean;
   /** Set if the poll waits for its turn in the queue of the key `prefix`. It reads no changes, so `since` is infinite. */
   readonly ticket?: number;
   /** The poll's share of `MAX_EXCESS_BYTES`. If non-zero, the poll is answered without waiting. */
@@ -299,12 +301,12 @@ export class Watchers {
     const startedAt = performance.now();
     const replies = new Map<string, Uint8Array>();
     for (let poll = this.#due.shift(); poll !== undefined; poll = this.#due.shift()) {
-      const { client, deadline, prefix, since } = poll;
+      const { client, deadline, since } = poll;
       if (!this.#network.hasCapacityFor(client)) {
         this.#block(poll);
         continue;
       }
-      poll.since = this.#store()?.changes.skipForgotten(prefix, since) ?? since;
+      poll.since = this.#store()?.changes.skipForgotten(poll) ?? since;
       const reply = this.#replyTo(poll, replies);
       const hasSkipped = poll.since !== since;
       // Report a skip immediately, because the next server that the client polls may not know the forgotten keys.
@@ -326,8 +328,8 @@ export class Watchers {
     const mayContinue = poll.id < poll.lastId && !MAX_STREAMED_BYTES.isExceededBy(bytes.length);
     const reply = mayContinue ? decodeReply(bytes) : undefined;
     const continues =
-      reply?.type === 'changed'
-      && reply.changes.length > 0
+      (reply?.type === 'changed' || reply?.type === 'commits')
+      && bytes.length > NO_CHANGES.length
       && reply.revision === this.#seenRevision;
     this.#network.send(poll.client, pollFrame(poll.id, bytes, continues));
     if (continues) {
@@ -339,18 +341,17 @@ export class Watchers {
   }
 
   /** `replies` caches the store's replies for its current state. */
-  #replyTo(
-    { user, prefix, isForKey, ticket, since }: Poll,
-    replies: Map<string, Uint8Array>,
-  ): Uint8Array {
+  #replyTo(poll: Poll, replies: Map<string, Uint8Array>): Uint8Array {
+    const { user, prefix, type, isKey, ticket, since } = poll;
     // Identifies the request below. The length marks where the user ends and the prefix begins.
-    const cacheKey = `${ticket ?? isForKey} ${since} ${user?.length} ${user}${prefix}`;
+    const cacheKey = `${type} ${ticket ?? isKey} ${since} ${user?.length} ${user}${prefix}`;
     let reply = replies.get(cacheKey);
     if (reply === undefined) {
       const key = Buffer.from(prefix, 'latin1');
       let request: UserRequest;
       if (ticket !== undefined) request = { type: 'turn', key, ticket };
-      else if (isForKey) request = keyPoll(key, since);
+      else if (type === 'batch') request = keyPoll(key, since);
+      else if (type === 'commits') request = { type, prefix: key, isKey, since };
       else request = { type: 'changes', prefix: key, since };
       const bytes = encodeRequest(user === undefined ? request : { type: 'as', user, request });
       reply = this.#store()?.handleRequest(bytes) ?? POLL_REJECTED;
@@ -380,25 +381,28 @@ function limitWarning(bytes: number, heldForClient: number): string {
 function parseWatch(
   message: Uint8Array,
   clientUser: ByteString | undefined,
-): Pick<Poll, 'user' | 'prefix' | 'isForKey' | 'ticket' | 'since'> | undefined {
+): Pick<Poll, 'user' | 'prefix' | 'type' | 'isKey' | 'ticket' | 'since'> | undefined {
   const request = decodeRequest(message);
   const [user, read] =
     request?.type === 'as' && clientUser === undefined
       ? [request.user, request.request]
       : [clientUser, request];
-  if (read?.type === 'changes')
-    return { user, prefix: read.prefix, isForKey: false, since: read.since };
+  if (read?.type === 'changes' || read?.type === 'commits') {
+    const { type, prefix, since } = read;
+    return { user, prefix, type, isKey: type === 'commits' && read.isKey, since };
+  }
   if (read?.type === 'turn') {
-    const { key: prefix, ticket } = read;
-    return { user, prefix, isForKey: false, ticket, since: Number.POSITIVE_INFINITY };
+    const { type, key: prefix, ticket } = read;
+    return { user, prefix, type, isKey: true, ticket, since: Number.POSITIVE_INFINITY };
   }
   const [watched] = read?.type === 'batch' ? read.watched : [];
-  return watched && { user, prefix: watched.key, isForKey: true, since: watched.since };
+  if (watched?.type !== 'unchanged') return undefined;
+  return { user, prefix: watched.key, type: 'batch', isKey: true, since: watched.since };
 }
 
-function isUnchanged({ isForKey, ticket }: Poll, bytes: Uint8Array): boolean {
-  if (ticket !== undefined) return decodeReply(bytes)?.type === 'ticket';
-  if (!isForKey) return bytes.length === NO_CHANGES.length;
+function isUnchanged({ type }: Poll, bytes: Uint8Array): boolean {
+  if (type === 'turn') return decodeReply(bytes)?.type === 'ticket';
+  if (type !== 'batch') return bytes.length === NO_CHANGES.length;
   const reply = decodeReply(bytes);
   return reply?.type === 'batched' && reply.holds;
 }

@@ -41,7 +41,10 @@ export function isValidPart({ readOnly }: StoreEach, part: Bytes): boolean {
   return (request.type === 'as' ? request.request : request).type !== 'each';
 }
 
-/** *Work* estimates execution time. A request, operation or condition costs this; reading an entry or change, 1. */
+/**
+ * *Work* estimates execution time. A request, operation or condition costs this; reading an entry or change, 1.
+ * In a store that can delete a prefix, making a change costs 1, too.
+ */
 export const STEP_WORK = 4;
 
 /**
@@ -52,7 +55,7 @@ export function workOfPart(each: StoreEach, part: Bytes, reply: Bytes, changes: 
   const request = isValidPart(each, part) ? decodeRequest(part) : undefined;
   if (request === undefined) return part.length + reply.length;
   const decoded = decodeReply(reply);
-  return workOf(request, changes) + (decoded?.type === 'entries' ? decoded.entries.length : 0);
+  return workOf(request, changes) + (decoded && 'entries' in decoded ? decoded.entries.length : 0);
 }
 
 function workOf(request: StoreRequest, changes: ChangeLog): number {
@@ -62,6 +65,7 @@ function workOf(request: StoreRequest, changes: ChangeLog): number {
     case 'as':
       return workOf(request.request, changes);
     case 'changes':
+    case 'commits':
       return STEP_WORK + changesAfter(request.since);
     case 'transaction': {
       const { conditions, operations, otherwise } = request;
@@ -69,7 +73,7 @@ function workOf(request: StoreRequest, changes: ChangeLog): number {
     }
     case 'batch': {
       const { watched, requests } = request;
-      const earliest = Math.min(...watched.map(({ since }) => since));
+      const earliest = Math.min(...watched.flatMap((each) => ('since' in each ? each.since : [])));
       const checking = STEP_WORK * (1 + watched.length) + changesAfter(earliest);
       return requests.reduce((sum, each) => sum + workOf(each, changes), checking);
     }

@@ -8,13 +8,13 @@
  * - **Integrity**: a request does not change a key that the user may not write.
  *
  * The store's totals are public: its revision, its number of keys and of times to live, how many timers it has set,
- * whether it is full, and which revisions it has forgotten.
+ * whether it is full, which revisions it has forgotten, and where its commits end.
  */
 import type { Bytes } from '../framework/bytes.ts';
 import { equal } from '../framework/equal.ts';
 import { clause, type Verdict } from '../framework/verdict.ts';
-import type { StoreState } from './store.ts';
 import type { Right } from './storeMessages.ts';
+import type { StoreState } from './storeState.ts';
 
 /** Executes one request of the user in a state. */
 type Execute = (state: StoreState) => { readonly state: StoreState; readonly reply: Bytes };
@@ -48,9 +48,11 @@ function isGranted(rights: readonly Right[], type: Right['type'], key: Bytes): b
   );
 }
 
-const stateOfKey = ({ entries, time, waiters }: StoreState, key: Bytes) => [
+const stateOfKey = ({ entries, revisions, time, waiters }: StoreState, key: Bytes) => [
   entries.get(key),
+  revisions.stamps.get(key),
   time.timers.get(key),
+  time.deadlines.get(key),
   waiters.filter((waiter) => waiter.key === key),
 ];
 
@@ -74,7 +76,8 @@ function renamed(s: StoreState, rename: (key: Bytes) => string): StoreState {
   return {
     ...s,
     entries: renameKeys(s.entries),
-    time: { ...s.time, timers: renameKeys(s.time.timers) },
+    revisions: { ...s.revisions, stamps: renameKeys(s.revisions.stamps) },
+    time: { ...s.time, timers: renameKeys(s.time.timers), deadlines: renameKeys(s.time.deadlines) },
     waiters: s.waiters.map((waiter) => ({ ...waiter, key: rename(waiter.key) })),
     changes: { ...s.changes, kept },
   };

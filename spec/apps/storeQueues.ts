@@ -18,6 +18,8 @@
  *   if it is missing cannot overtake them.
  * - A waiter is gone when its time to live has passed since its last renewal, even if it was handed the key meanwhile.
  *   All timers run at once, so many dead waiters delay a queue no longer than one does.
+ * - Each holder has a value of its own. So a transaction with the condition `is(k, v)` is *fenced*: it takes effect only
+ *   while v holds the lock, however long its client was paused or its request delayed.
  */
 
 import type { Bytes } from '../framework/bytes.ts';

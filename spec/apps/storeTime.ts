@@ -16,6 +16,13 @@
  *
  * **Guarantee.** A key does not expire until its time to live has elapsed since the request that set it was made. This
  * is measured by the leaders' monotonic clocks; a clock that runs 1 % slower measures 1 % less.
+ *
+ * A key that must be gone at a point in time, even if the store was down meanwhile, also has a *deadline*:
+ *
+ *     expireAt(k, t, d)                like expire(k, t), and k expires at the latest when the wall clock passes d
+ *     wallTick(from, to, seen, wall)   a tick, at which the leader's wall clock showed `wall`
+ *
+ * Both are in milliseconds since 1970. A deadline is removed or replaced with the timer of its key.
  */
 
 import type { Bytes } from '../framework/bytes.ts';
@@ -35,24 +42,43 @@ export interface StoreTime {
   readonly timers: ReadonlyMap<Bytes, Timer>;
   /** The number of the timer that was set last. */
   readonly timersSet: number;
+  /** The deadlines of those keys with a timer that have one. */
+  readonly deadlines: ReadonlyMap<Bytes, number>;
+  /** The wall clock at the last `wallTick`. */
+  readonly wall: number;
 }
 
-export const NO_TIME: StoreTime = { now: 0, timers: new Map(), timersSet: 0 };
+export const NO_TIME: StoreTime = {
+  now: 0,
+  timers: new Map(),
+  timersSet: 0,
+  deadlines: new Map(),
+  wall: 0,
+};
 
-/** Sets a new timer for a key, or removes its timer if `ttl` is `undefined`. */
-export function withTimer(time: StoreTime, key: Bytes, ttl: number | undefined): StoreTime {
-  if (ttl === undefined) {
-    return time.timers.has(key) ? { ...time, timers: withEntry(time.timers, key, ttl) } : time;
-  }
+export interface Expiry {
+  readonly ttl: number;
+  readonly deadline?: number;
+}
+
+/** Sets a new timer for a key, or removes its timer if `expiry` is `undefined`. */
+export function withTimer(time: StoreTime, key: Bytes, expiry: Expiry | undefined): StoreTime {
+  if (expiry === undefined && !time.timers.has(key)) return time;
+  const deadlines = withEntry(time.deadlines, key, expiry?.deadline);
+  if (expiry === undefined)
+    return { ...time, timers: withEntry(time.timers, key, undefined), deadlines };
   const number = time.timersSet + 1;
-  const timers = withEntry<Timer>(time.timers, key, { type: 'starting', ttl, number });
-  return { now: time.now, timers, timersSet: number };
+  const timers = withEntry<Timer>(time.timers, key, { type: 'starting', ttl: expiry.ttl, number });
+  return { ...time, timers, timersSet: number, deadlines };
 }
 
 /** The remaining time to live of a key, if it has one. */
-export function timeLeft({ now, timers }: StoreTime, key: Bytes): number | undefined {
-  const timer = timers.get(key);
-  return timer?.type === 'running' ? Math.max(0, timer.deadline - now) : timer?.ttl;
+export function timeLeft(time: StoreTime, key: Bytes): number | undefined {
+  const timer = time.timers.get(key);
+  if (timer === undefined) return undefined;
+  const byTimer = timer.type === 'running' ? timer.deadline - time.now : timer.ttl;
+  const byDeadline = (time.deadlines.get(key) ?? Number.POSITIVE_INFINITY) - time.wall;
+  return Math.max(0, Math.min(byTimer, byDeadline));
 }
 
 /** Starts a timer if the tick has seen it. */
@@ -69,17 +95,21 @@ export function afterTick(time: StoreTime, tick: Tick): StoreTime | undefined {
   for (const [key, timer] of time.timers) {
     if (timer.type === 'starting') timers = withEntry(timers, key, startedBy(tick, timer));
   }
-  return { ...time, now: to, timers };
+  return { ...time, now: to, timers, wall: tick.type === 'wallTick' ? tick.wall : time.wall };
 }
 
-/**
- * The keys that are due to expire, earliest first. Clock readings are rounded down, so `now` must be strictly past the
- * deadline.
- */
-export const dueKeys = ({ now, timers }: StoreTime): readonly Bytes[] =>
-  [...timers]
-    .flatMap(([key, timer]) =>
-      timer.type === 'running' && timer.deadline < now ? [{ key, ...timer }] : [],
-    )
-    .sort((a, b) => a.deadline - b.deadline || (a.key < b.key ? -1 : 1))
-    .map(({ key }) => key);
+/** The keys that are due to expire after a tick: first by their deadlines, and then by their timers. */
+export function dueKeys({ now, timers, deadlines }: StoreTime, tick: Tick): readonly Bytes[] {
+  const running = [...timers].flatMap(([key, timer]) =>
+    timer.type === 'running' ? [[key, timer.deadline] as const] : [],
+  );
+  const overdue = tick.type === 'wallTick' ? keysBefore([...deadlines], tick.wall) : [];
+  return [...new Set([...overdue, ...keysBefore(running, now)])];
+}
+
+/** Earliest first. Clock readings are rounded down, so `now` must be strictly past a key's time. */
+const keysBefore = (times: readonly (readonly [Bytes, number])[], now: number): readonly Bytes[] =>
+  times
+    .filter(([, time]) => time < now)
+    .sort(([aKey, a], [bKey, b]) => a - b || (aKey < bKey ? -1 : 1))
+    .map(([key]) => key);

@@ -7,8 +7,8 @@
  */
 import { ofBytes } from '../../../refinement/framework/byteStrings.ts';
 import type { Application } from '../../../spec/apps/application.ts';
-import type { StoreState } from '../../../spec/apps/store.ts';
 import * as tables from '../../../spec/apps/storeMessages.ts';
+import type { StoreState } from '../../../spec/apps/storeState.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import { distinctValue, sweeps } from '../../simulator/clients/sweeps.ts';
 import type { Random } from '../../simulator/random.ts';

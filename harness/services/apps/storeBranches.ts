@@ -7,8 +7,8 @@
  * both true and false; and each read of a restored store.
  */
 import { LONG_BYTES } from '../../../impl/framework/allocate.ts';
-import type { StoreState } from '../../../spec/apps/store.ts';
 import * as tables from '../../../spec/apps/storeMessages.ts';
+import type { StoreState } from '../../../spec/apps/storeState.ts';
 import type { HandledRequest } from './limits.ts';
 
 const CONTEXTS = {
@@ -48,6 +48,9 @@ const restoredReadBranch = (type: string): string => `${type} reads a restored s
 const changeBranch = (type: string): string => `changes lists one of the type ${type}`;
 const executionBranch = (type: string): string => `${type} is executed`;
 const EXPIRED = 'a key expires';
+const DEADLINE_PASSED = 'a key expires by its deadline';
+const JOINED = 'a commit has several changes';
+const PARTLY_FORGOTTEN = 'the first change of a commit is forgotten';
 const WAITER_EXPIRED = 'a waiter expires';
 const handoverBranch = (cause: string): string => `a key is handed over after ${cause}`;
 
@@ -60,7 +63,9 @@ export const STORE_BRANCHES: readonly string[] = [
     ),
   ),
   ...[true, false].flatMap((holds) => [
-    ...Object.keys(tables.CONDITIONS).map((type) => conditionBranch(type, holds)),
+    ...Object.keys({ ...tables.CONDITIONS, ...tables.WATCHED }).map((type) =>
+      conditionBranch(type, holds),
+    ),
     conditionBranch('is', holds, true),
   ]),
   ...Object.entries(tables.REQUESTS).flatMap(([type, row]) =>
@@ -70,6 +75,9 @@ export const STORE_BRANCHES: readonly string[] = [
   ...['as', ...Object.keys(tables.MANAGEMENT)].map(executionBranch),
   replyBranch('as', '', 'denied'),
   EXPIRED,
+  DEADLINE_PASSED,
+  JOINED,
+  PARTLY_FORGOTTEN,
   WAITER_EXPIRED,
   ...['tick', 'delete', 'batch', 'each'].map(handoverBranch),
 ];
@@ -94,6 +102,12 @@ function queueBranches({ before, request, after }: HandledRequest): readonly str
     });
 }
 
+const commitBranches = (commits: readonly tables.Commit[]): readonly string[] =>
+  commits.flatMap(({ first, changes }) => [
+    ...(changes.length > 1 ? [JOINED] : []),
+    ...(first === 0 ? [PARTLY_FORGOTTEN] : []),
+  ]);
+
 function replyBranches(exchange: HandledRequest, isRestored: boolean): readonly string[] {
   const { request: bytes, after } = exchange;
   const { entries } = exchange.before as StoreState;
@@ -102,7 +116,11 @@ function replyBranches(exchange: HandledRequest, isRestored: boolean): readonly 
   if (request === undefined || reply === undefined) {
     const { type = 'malformed' } = tables.decodeManagement(bytes) ?? {};
     const { type: result = '' } = tables.decodeManagementReply(after.reply) ?? {};
-    if ((after.state as StoreState).entries.size < entries.size) return [EXPIRED];
+    const { entries: left, time } = after.state as StoreState;
+    const { deadlines } = (exchange.before as StoreState).time;
+    if (type === 'wallTick' && [...deadlines].some(([key, at]) => at < time.wall && !left.has(key)))
+      return [DEADLINE_PASSED];
+    if (left.size < entries.size) return [EXPIRED];
     return [
       SUCCESS_REPLIES.includes(result) ? executionBranch(type) : replyBranch(type, '', result),
     ];
@@ -125,6 +143,9 @@ function replyBranches(exchange: HandledRequest, isRestored: boolean): readonly 
       branches.push(restoredReadBranch(part.type));
     if (partReply.type === 'changed')
       branches.push(...partReply.changes.map(({ type }) => changeBranch(type)));
+    if (partReply.type === 'commits') branches.push(...commitBranches(partReply.commits));
+    if (part.type === 'batch' && partReply.type === 'batched' && part.watched.length === 1)
+      branches.push(...part.watched.map(({ type }) => conditionBranch(type, partReply.holds)));
     if (part.type === 'batch' && partReply.type === 'batched') {
       for (const [index, each] of partReply.replies.entries())
         visit(part.requests[index], each, CONTEXTS.batch[0]);

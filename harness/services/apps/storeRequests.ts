@@ -5,10 +5,12 @@
  * of each field. A request is built from a random row. Each field gets the value in the state that it will be compared
  * with, a near miss of that value, or any value of its kind. So only a new kind of field needs a change here.
  */
-import type { StoreState } from '../../../spec/apps/store.ts';
+
 import { lastForgottenRevision } from '../../../spec/apps/storeChanges.ts';
 import * as tables from '../../../spec/apps/storeMessages.ts';
 import { MAX_TTL } from '../../../spec/apps/storeMessages.ts';
+import { stampOf } from '../../../spec/apps/storeRevisions.ts';
+import type { StoreState } from '../../../spec/apps/storeState.ts';
 import { timeLeft } from '../../../spec/apps/storeTime.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { Random } from '../../simulator/random.ts';
@@ -68,7 +70,7 @@ const RELEVANT_VALUES: Readonly<
   ],
   'key user': ({ users }) => [...users.byKey.keys()],
   'key name': ({ users }) => [...users.byKey.values()].map(({ name }) => name),
-  'key prefix': () => [''],
+  'key prefix': ({ entries }) => ['', [...entries.keys()].at(-1)],
   'key from': () => [''],
   'key to': () => [''],
   'integer amount': ({ entries }, key) => [...overflowAmounts(entries.get(key)), undefined],
@@ -76,8 +78,14 @@ const RELEVANT_VALUES: Readonly<
   'count version': ({ version }) => [version + 1],
   'natural ttl': ({ time }, key) => [timeLeft(time, key)],
   'natural since': ({ changes }) => [changes.revision, lastForgottenRevision(changes)],
+  'natural timerChanges': ({ revisions }, key) => [stampOf(revisions, key).timerChanges],
+  'natural wall': ({ time }) => [
+    time.wall + 1,
+    ...[...time.deadlines.values()].map((deadline) => deadline + 1),
+  ],
   'key backup': ({ bumpedFor }) => [bumpedFor, undefined, undefined],
-  'natural revision': ({ changes }) => [changes.revision + 1, undefined],
+  'natural revision': ({ changes, entries, revisions }, key) =>
+    entries.has(key) ? [stampOf(revisions, key).revision] : [changes.revision + 1, undefined],
   'natural from': ({ time }) => [time.now],
   'natural to': ({ time }) =>
     [1, ...[...time.timers.keys()].map((key) => timeLeft(time, key) ?? 0)].map(
@@ -103,7 +111,13 @@ const VALUE_NEAR_MISS = 0.5;
 const MALFORMED_PART = 0.05;
 
 /** A key expires only after an `expire` and two ticks, and a batch has the most branches. */
-const WEIGHTS: Readonly<Record<string, number>> = { expire: 6, tick: 16, batch: 14, each: 12 };
+const WEIGHTS: Readonly<Record<string, number>> = {
+  expire: 6,
+  tick: 16,
+  wallTick: 8,
+  batch: 14,
+  each: 12,
+};
 
 /** The default weight of a row grows with its number of fields and nested messages. */
 const weightOf = ({ fields }: Row): number =>

@@ -1,7 +1,6 @@
 /** # Request sequences of several users, and the check that their rights isolate them */
 import { ApplicationViolation } from '../../../refinement/framework/violation.ts';
 import type { Application } from '../../../spec/apps/application.ts';
-import type { StoreState } from '../../../spec/apps/store.ts';
 import { isolation } from '../../../spec/apps/storeIsolation.ts';
 import {
   decodeReply,
@@ -9,6 +8,7 @@ import {
   encodeManagement,
   encodeRequest,
 } from '../../../spec/apps/storeMessages.ts';
+import type { StoreState } from '../../../spec/apps/storeState.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import type { Random } from '../../simulator/random.ts';
 import type { HandledRequest } from './limits.ts';

@@ -66,7 +66,13 @@ function createExtension(
   const requests = new LocalRequests(transport.clients);
   const setup = new StoreSetup(transport.servers.service, restored);
   const upgrade = new Upgrade(transport, requests, { store, leads }, setup, version);
-  const readiness = new Readiness(transport, requests, setup, () => replica);
+  const readiness = new Readiness(
+    transport,
+    requests,
+    setup,
+    () => replica,
+    () => upgrade.isImminent,
+  );
   const isTrusted = (): boolean => replica !== undefined && distrustReason(replica) === undefined;
   const servedStore = () => (readiness.isServing && isTrusted() ? store() : undefined);
   const currentStore = () => (readiness.isCurrent ? store() : undefined);

@@ -10,15 +10,21 @@
  * the lock lost slightly earlier, because its clock may be slower than the leader's. A key that is handed over keeps
  * the waiter's timer, so the new holder counts from its last renewal in the queue.
  *
- * A holder may be paused between checking the lock and using it. The fencing token covers that case: it is the store's
- * revision at acquisition, so every later holder has a higher one.
+ * A holder may be paused between checking the lock and using it. A write to the store covers that case with the
+ * lock's `condition`. Other resources need the fencing token: it is the store's revision at acquisition, so every later
+ * holder has a higher one.
  */
 import { randomUUID } from 'node:crypto';
 import type { Text } from '../../apps/messages.ts';
-import { RequestTimeoutError } from '../../client/errors.ts';
+import { RequestError, RequestTimeoutError } from '../../client/errors.ts';
 import { Probe } from '../../framework/probes.ts';
 import type { SubmitOptions } from '../../rsl/client/client.ts';
-import type { BatchedRequest, StoreOperation, Transaction } from '../machine/storeMessages.ts';
+import type {
+  BatchedRequest,
+  Condition,
+  StoreOperation,
+  Transaction,
+} from '../machine/storeMessages.ts';
 import { LockTurn } from './lockTurn.ts';
 import {
   type CallOptions,
@@ -49,7 +55,7 @@ export interface LockOptions {
 /**
  * A lock has expired or was released, or its client was closed. This error is the reason of the lock's `signal`.
  *
- * @executed Work that was begun under the lock may still take effect.
+ * @executed A write with the option `lock` that throws this has had no effect. Other work may still take effect.
  * @remedy Stop the work that the lock protects, and acquire it again. Pass the lock's fencing `token` to each resource,
  * and raise `ttl` if renewals are late.
  * @example
@@ -64,6 +70,8 @@ export const MIN_LOCK_TTL = 100;
 /** Fractions of the time to live: how long a holder relies on the lock, and when it renews it. */
 const SAFE_FRACTION = 0.9;
 const RENEWAL_FRACTION = 0.25;
+
+const KEY_LOST = 'its key is gone, or has another value';
 
 /** The length of a UUID plus a space. */
 const ID_LENGTH = 37;
@@ -94,12 +102,10 @@ type Timestamp = readonly [monotonic: number, wall: number];
  *
  * @example
  * const store = await StoreClient.connect('My.IronRSLStore.service.txt');
- * const lock = await store.lock('report', { ttl: 30_000, value: 'worker1' });
- * try {
- *   lock.signal.throwIfAborted();
+ * {
+ *   await using lock = await store.lock('report', { ttl: 30_000, value: 'worker1' });
+ *   await store.set('report/status', 'running', { lock });
  *   console.log(`Writing the report with the fencing token ${lock.token}`);
- * } finally {
- *   await lock.release();
  * }
  * store.close();
  */
@@ -172,6 +178,21 @@ export class StoreLock {
     return this.#token;
   }
 
+  /**
+   * A condition for a transaction, which holds only while the store regards this holder as the lock's. The option
+   * `lock` of a write adds it.
+   */
+  get condition(): Condition {
+    return { type: 'is', key: this.#key, value: this.#value };
+  }
+
+  /** @internal Throws a {@link LockLostError} unless the lock's key has this value. */
+  requireHolder(value: Buffer | undefined): void {
+    if (value?.equals(this.#value)) return;
+    this.#markLost(KEY_LOST);
+    throw this.#lost.signal.reason;
+  }
+
   /** Aborted with a {@link LockLostError} when the lock is lost or released. */
   get signal(): AbortSignal {
     if (this.#remainingMs <= 0) this.#markLost('it was not renewed in time');
@@ -192,6 +213,13 @@ export class StoreLock {
       this.#ifHeld({ type: 'delete', key: this.#key }),
       options,
     );
+  }
+
+  /** Releases the lock at the end of an `await using` block. A failed request is ignored, since the lock then expires. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.release({ timeout: this.#ttl }).catch((error) => {
+      if (!(error instanceof RequestError)) throw error;
+    });
   }
 
   /** Leaves the queue, and releases the lock in case it was handed over already. */
@@ -227,8 +255,12 @@ export class StoreLock {
   }
 
   #ifHeld(operation: StoreOperation): Transaction {
-    const conditions = [{ type: 'is', key: this.#key, value: this.#value }] as const;
-    return { type: 'transaction', conditions, operations: [operation], otherwise: [] };
+    return {
+      type: 'transaction',
+      conditions: [this.condition],
+      operations: [operation],
+      otherwise: [],
+    };
   }
 
   /** Sends a batch that is safe to repeat. The `ticket` identifies the client's entry in the queue, if any. */
@@ -283,7 +315,7 @@ export class StoreLock {
       try {
         const options = { timeout: this.#remainingMs, signal, isIdempotent: true };
         const { holds } = await this.#claim('renew', options);
-        if (!holds) this.#markLost('its key is gone, or has another value');
+        if (!holds) this.#markLost(KEY_LOST);
       } catch (error) {
         if (!(error instanceof RequestTimeoutError)) this.#markLost((error as Error).message);
       }

@@ -6,20 +6,30 @@ import { readServiceIdentity, requireServiceType } from '../../identity/identity
 import { type ConnectOptions, RslClient, type SubmitOptions } from '../../rsl/client/client.ts';
 import {
   type Condition,
+  isReadOnly,
   OPERATIONS,
   type OperationReply,
   type ResultOf,
   type StoreEntry,
   type StoreOperation,
   type StoreReply,
+  type StoreValue,
   type Transaction,
+  type UserRequest,
 } from '../machine/storeMessages.ts';
 import { holderValue, type LockOptions, MIN_LOCK_TTL, StoreLock } from './lock.ts';
+import { type CacheOptions, StoreCache } from './storeCache.ts';
 import { errorOf, StoreRequests } from './storeRequests.ts';
-import { type StoreChange, Watches, type WatchOptions } from './storeWatch.ts';
+import { type StoreChange, type StoreCommit, Watches, type WatchOptions } from './storeWatch.ts';
+
+/** The options of a request that writes. See the example of {@link StoreLock}. */
+export interface WriteOptions extends SubmitOptions {
+  /** Writes only while this lock is held, which the store checks in the same step. Otherwise throws a LockLostError. */
+  readonly lock?: StoreLock | undefined;
+}
 
 /** The options of a request that sets a key. See the example of {@link StoreClient}. */
-export interface SetOptions extends SubmitOptions {
+export interface SetOptions extends WriteOptions {
   /**
    * The key expires after this many milliseconds, from 1 ms to a hundred years. If omitted, any existing time to live
    * is removed.
@@ -55,6 +65,8 @@ export interface ListOptions {
   readonly to?: Text | undefined;
   /** Leaves the values empty. */
   readonly keysOnly?: boolean | undefined;
+  /** Adds the revision of each key, as the third element of its entry. */
+  readonly revisions?: boolean | undefined;
   /** Maximum number of entries. */
   readonly limit?: number | undefined;
 }
@@ -119,6 +131,21 @@ export class StoreClient {
   }
 
   /**
+   * Like {@link get}, with the revision of the key's last change.
+   *
+   * @example
+   * const store = await StoreClient.connect('My.IronRSLStore.service.txt');
+   * for (;;) {
+   *   const seen = await store.read('visits');
+   *   if (await store.compareAndSet('visits', seen, `${Number(seen?.value ?? 0) + 1}`)) break;
+   * }
+   * store.close();
+   */
+  read(key: Text, options?: SubmitOptions): Promise<StoreValue | undefined> {
+    return this.execute({ type: 'read', key }, options);
+  }
+
+  /**
    * Sets a key. Throws an {@link OperationFailedError} if the store is full and the value does not fit. Replacing a
    * value with one of at most the same length still succeeds.
    */
@@ -128,12 +155,12 @@ export class StoreClient {
   }
 
   /** Sets a key's time to live, in milliseconds from this request on. Returns true if the key exists. */
-  async expire(key: Text, ttl: number, options?: SubmitOptions): Promise<boolean> {
+  async expire(key: Text, ttl: number, options?: WriteOptions): Promise<boolean> {
     return this.execute({ type: 'expire', key, ttl: checkedTtl(ttl) }, options);
   }
 
   /** Removes a key's time to live. Returns true if it had one. */
-  persist(key: Text, options?: SubmitOptions): Promise<boolean> {
+  persist(key: Text, options?: WriteOptions): Promise<boolean> {
     return this.execute({ type: 'persist', key }, options);
   }
 
@@ -146,23 +173,34 @@ export class StoreClient {
   }
 
   /** Deletes a key. Returns true if it existed. */
-  delete(key: Text, options?: SubmitOptions): Promise<boolean> {
+  delete(key: Text, options?: WriteOptions): Promise<boolean> {
     return this.execute({ type: 'delete', key }, options);
   }
 
   /**
-   * Sets a key only if its current value is `expected`; `undefined` means that it must not exist. Returns true if the
-   * key was set.
+   * Atomically deletes all keys with a prefix, and returns their number. The user needs the right to write all of them.
+   * An empty prefix is refused; to delete everything, pass the operation to {@link execute}.
+   */
+  async deletePrefix(prefix: Text, options?: WriteOptions): Promise<number> {
+    if (prefix?.length === 0) {
+      throw new RangeError(
+        "An empty prefix would delete all keys. If you mean that, call execute({ type: 'deletePrefix', prefix: '' })",
+      );
+    }
+    return this.execute({ type: 'deletePrefix', prefix }, options);
+  }
+
+  /**
+   * Sets a key only if it has the `expected` value or `{ revision }`; `undefined` means that it must not exist. Returns
+   * true if the key was set.
    */
   async compareAndSet(
     key: Text,
-    expected: Text | undefined,
+    expected: Text | Pick<StoreValue, 'revision'> | undefined,
     value: Text,
     options?: SetOptions,
   ): Promise<boolean> {
-    const condition: Condition =
-      expected === undefined ? { type: 'missing', key } : { type: 'is', key, value: expected };
-    return this.#setIf([condition], key, value, options);
+    return this.#setIf([conditionOf(key, expected)], key, value, options);
   }
 
   async #setIf(
@@ -180,15 +218,20 @@ export class StoreClient {
   /** Executes one operation. */
   async execute<Type extends StoreOperation['type']>(
     operation: StoreOperation & { readonly type: Type },
-    options?: SubmitOptions,
+    options?: WriteOptions,
   ): Promise<OperationResults[Type]> {
+    if (options?.lock !== undefined) {
+      const { results } = await this.transaction({ operations: [operation] }, options);
+      return results[0] as OperationResults[Type];
+    }
     const reply = await this.#requests.ask(operation, options);
     return resultOf(operation, reply, this.client) as OperationResults[Type];
   }
 
   /**
    * Atomically executes `operations` if all conditions hold, and `otherwise` if not. If an operation fails, none takes
-   * effect, and an {@link OperationFailedError} is thrown. `conditions` is a list of {@link Condition}.
+   * effect, and an {@link OperationFailedError} is thrown. `conditions` is a list of {@link Condition}. With the option `lock`,
+   * `otherwise` may only read.
    *
    * @example
    * const store = await StoreClient.connect('My.IronRSLStore.service.txt');
@@ -215,22 +258,29 @@ export class StoreClient {
       readonly operations: Operations;
       readonly otherwise?: Otherwise;
     },
-    options?: SubmitOptions,
+    options?: WriteOptions,
   ): Promise<TransactionOutcome<Operations, Otherwise>> {
-    const branches = { operations, otherwise: otherwise ?? [] };
-    const request = { type: 'transaction', conditions, ...branches } as const;
+    const lock = options?.lock;
+    const unfenced = {
+      type: 'transaction',
+      conditions,
+      operations,
+      otherwise: otherwise ?? [],
+    } as const;
+    const request = lock === undefined ? unfenced : fenced(unfenced, lock);
     const reply = await this.#requests.expect('committed', request, options);
-    const executed = reply.holds ? operations : branches.otherwise;
+    const executed = reply.holds ? operations : request.otherwise;
     if (executed.length !== reply.replies.length) throw errorOf(request, reply);
     const results = executed.map((each, index) =>
       resultOf(each, reply.replies[index] as OperationReply, this.client),
     );
+    if (!reply.holds) lock?.requireHolder(results.pop() as Buffer | undefined);
     return { holds: reply.holds, results } as unknown as TransactionOutcome<Operations, Otherwise>;
   }
 
   /**
    * Yields entries in byte order of their keys. They are read in pages of about a megabyte. Each page is consistent,
-   * but the store may change between pages.
+   * but the store may change between pages. For all keys in one state, use {@link cache}.
    */
   async *list(range: ListOptions = {}, options?: SubmitOptions): AsyncGenerator<StoreEntry, void> {
     const { prefix = '', from = '', to, keysOnly = false } = range;
@@ -240,14 +290,32 @@ export class StoreClient {
       .sort(compareBytes);
     let next: Text = compareBytes(prefix, from) < 0 ? from : prefix;
     while (limit > 0) {
-      const request = { type: 'range', from: next, to: end, limit, keysOnly } as const;
-      const reply = await this.#requests.expect('entries', request, options);
+      const reply = await this.#page(
+        { from: next, to: end, limit, keysOnly },
+        range.revisions,
+        options,
+      );
       yield* reply.entries;
       const last = reply.entries.at(-1);
       if (!reply.more || last === undefined) return;
       limit -= reply.entries.length;
       next = Buffer.concat([last[0], Buffer.of(0)]);
     }
+  }
+
+  async #page(
+    range: Omit<UserRequest & { readonly type: 'range' }, 'type'>,
+    hasRevisions: boolean | undefined,
+    options: SubmitOptions | undefined,
+  ): Promise<{ readonly more: boolean; readonly entries: readonly StoreEntry[] }> {
+    if (!hasRevisions)
+      return this.#requests.expect('entries', { type: 'range', ...range }, options);
+    const { more, entries } = await this.#requests.expect(
+      'readEntries',
+      { type: 'readRange', ...range },
+      options,
+    );
+    return { more, entries: entries.map(({ key, value, revision }) => [key, value, revision]) };
   }
 
   /** The revision of the latest change. */
@@ -262,6 +330,37 @@ export class StoreClient {
    */
   watch(options: WatchOptions = {}): AsyncGenerator<StoreChange, void> {
     return this.#watches.watch(options);
+  }
+
+  /**
+   * Like {@link watch}, but yields all changes of a request, such as a transaction, at once. If `since` lies within a
+   * transaction that changes watched keys after it, the watch begins with all of that transaction.
+   *
+   * @example
+   * const store = await StoreClient.connect('My.IronRSLStore.service.txt');
+   * const transactions = store.watchTransactions({ prefix: 'config/' });
+   * await store.transaction({
+   *   operations: [
+   *     { type: 'set', key: 'config/host', value: 'db2' },
+   *     { type: 'set', key: 'config/port', value: '5433' },
+   *   ],
+   * });
+   * for await (const { revision, changes } of transactions) {
+   *   console.log(`${changes.length} changes up to revision ${revision}`);
+   *   break;
+   * }
+   * store.close();
+   */
+  watchTransactions(options: WatchOptions = {}): AsyncGenerator<StoreCommit, void> {
+    return this.#watches.watchCommits(options);
+  }
+
+  /** Loads the keys with a prefix into memory, and keeps them current. Resolves when they are loaded. */
+  cache({ prefix = '', signal }: CacheOptions = {}): Promise<StoreCache> {
+    return StoreCache.open(
+      { store: this, requests: this.#requests, watches: this.#watches, prefix },
+      signal,
+    );
   }
 
   /**
@@ -296,6 +395,37 @@ export class StoreClient {
   close(): void {
     this.client.close();
   }
+
+  /** Closes the client at the end of a `using` block. */
+  [Symbol.dispose](): void {
+    this.close();
+  }
+}
+
+function conditionOf(
+  key: Text,
+  expected: Text | Pick<StoreValue, 'revision'> | undefined,
+): Condition {
+  if (expected === undefined) return { type: 'missing', key };
+  const { revision } = Object(expected) as Partial<StoreValue>;
+  return revision === undefined
+    ? { type: 'is', key, value: expected as Text }
+    : { type: 'revision', key, revision };
+}
+
+/** Adds the lock's condition. If a condition fails, the last result is the lock's value, which shows whether it was this one. */
+function fenced(transaction: Transaction, lock: StoreLock): Transaction {
+  if (!transaction.otherwise.every(isReadOnly))
+    throw new TypeError(
+      'A transaction with the option lock must not write in otherwise, which would not be fenced',
+    );
+  lock.signal.throwIfAborted();
+  const { condition } = lock;
+  return {
+    ...transaction,
+    conditions: [...transaction.conditions, condition],
+    otherwise: [...transaction.otherwise, { type: 'get', key: condition.key }],
+  };
 }
 
 /** Rounds a time to live up to milliseconds. Throws a RangeError if it is out of range. */

@@ -20,7 +20,7 @@ import {
   type StoreReply,
   type UserRequest,
 } from '../machine/storeMessages.ts';
-import { errorOf, isLostReply, type StoreRequests, UNTIL_ANSWERED } from './storeRequests.ts';
+import { errorOf, type StoreRequests } from './storeRequests.ts';
 
 const POLL_FAILED = new Probe('storeServer', 'a watcher falls back to an ordinary read');
 const READ_FORGOTTEN = new Probe(
@@ -45,6 +45,8 @@ const LEADER_CHECKED = new Probe('storeServer', 'an idle watcher looks for the l
 export interface WatchOptions {
   /** Watches only the keys with this prefix. The user needs the right to read all of them. */
   readonly prefix?: Text | undefined;
+  /** Watches only this key, instead of a prefix. The user needs the right to read just that key. */
+  readonly key?: Text | undefined;
   /** Yields the changes after this revision. Default: the revision at the time of the call. */
   readonly since?: number | undefined;
   /** Ends the watch, as closing the client does. */
@@ -65,6 +67,32 @@ export interface StoreChange {
   /** The value that was set. One of more than 256 KiB is omitted; read it with `get`. */
   readonly value?: Buffer;
 }
+
+/**
+ * The changes that one request, such as a transaction, has made to the watched keys. See the example of
+ * {@link StoreClient.watchTransactions}.
+ */
+export interface StoreCommit {
+  /** The store's revision after the request. Pass it as `since` to continue after this one. */
+  readonly revision: number;
+  /** The changes, in order. */
+  readonly changes: readonly StoreChange[];
+}
+
+/** The commits that a reply has completed. All up to `revision` have now been delivered. */
+interface CommitPage {
+  readonly revision: number;
+  readonly commits: readonly StoreCommit[];
+}
+
+/** Where a watch continues. */
+interface Position {
+  readonly since: number;
+  readonly rollbacks: number;
+}
+
+type WatchRequest = UserRequest & { readonly type: 'changes' | 'commits' };
+type WatchReply = StoreReply & { readonly type: 'changed' | 'commits' };
 
 /**
  * The store does not have the changes that a watcher needs next: the watcher fell too far behind, or the store was
@@ -114,16 +142,38 @@ export class Watches {
   }
 
   watch(options: WatchOptions): AsyncGenerator<StoreChange, void> {
-    const { since, signal } = options;
+    const { key, signal } = options;
+    // Every version of the store can read the changes of a prefix.
+    const request = requestOf(key === undefined ? 'changes' : 'commits', options);
+    const read = (start: Position) => this.#replies(request, start, signal);
+    return this.#deliver(this.#start(options), signal, read, changesIn);
+  }
+
+  watchCommits(options: WatchOptions): AsyncGenerator<StoreCommit, void> {
+    const { signal } = options;
+    const request = requestOf('commits', options);
+    const read = (start: Position) => this.#commitPages(request, start, signal);
+    return this.#deliver(this.#start(options), signal, read, ({ commits }) => commits);
+  }
+
+  /** Also yields pages without commits, of which the first has the starting revision. May throw once it is stopped. */
+  async *commitPages(options: WatchOptions): AsyncGenerator<CommitPage, void> {
+    const start = await this.#start(options);
+    yield { revision: start.since, commits: [] };
+    yield* this.#commitPages(requestOf('commits', options), start, options.signal);
+  }
+
+  /** Fetches the revision now, not at a generator's first `next()`. */
+  #start({ since, signal }: WatchOptions): Promise<Position> {
     const rollbacks =
       since === undefined ? undefined : (this.#rollbacksBefore.get(since) ?? this.#rollbacks);
-    // Fetch the revision now, not at the generator's first `next()`.
-    const status = this.#status(signal).then(({ revision }) => ({
-      revision,
-      rollbacks: rollbacks ?? this.#rollbacks,
-    }));
-    status.catch(() => {});
-    return this.#changes(options, status);
+    const start = this.#status(signal).then(({ revision }) => {
+      if (since !== undefined && since > revision)
+        throw new ChangesForgottenError(since, `its latest revision is ${revision}`);
+      return { since: since ?? revision, rollbacks: rollbacks ?? this.#rollbacks };
+    });
+    start.catch(() => {});
+    return start;
   }
 
   /** Waits until a key that existed at `revision` may have changed. Needs only the right to read that key. */
@@ -139,7 +189,7 @@ export class Watches {
         since = Math.max(since, status.revision);
       } else if (polled !== undefined) await requests.sleep(FALLBACK_INTERVAL_MS, signal);
       // The polled server may be cut off from the others, so an ordinary read checks that the key still exists.
-      const reply = await this.#read(read, signal);
+      const reply = await this.#requests.askUntilAnswered(read, signal);
       if (reply?.type === 'notFound') return;
       if (reply !== undefined && reply.type !== 'number') throw errorOf(read, reply);
     }
@@ -162,72 +212,112 @@ export class Watches {
   async #status(signal: AbortSignal | undefined): Promise<{ readonly revision: number }> {
     const request = { type: 'status' } as const;
     for (;;) {
-      const reply = await this.#read(request, signal);
+      const reply = await this.#requests.askUntilAnswered(request, signal);
       if (reply?.type === 'status') return reply;
       if (reply !== undefined) throw errorOf(request, reply);
     }
   }
 
-  /** An ordinary request. Returns undefined if its reply is lost. */
-  #read(request: UserRequest, signal: AbortSignal | undefined): Promise<StoreReply | undefined> {
-    return this.#requests.ask(request, { ...UNTIL_ANSWERED, signal }).catch((error) => {
-      if (isLostReply(error)) return undefined;
-      throw error;
-    });
+  #isStopped(signal: AbortSignal | undefined): boolean {
+    return signal?.aborted === true || this.#requests.client.closed.aborted;
   }
 
-  async *#changes(
-    { prefix = '', since: requested, signal }: WatchOptions,
-    status: Promise<{ readonly revision: number; readonly rollbacks: number }>,
-  ): AsyncGenerator<StoreChange, void> {
-    const isStopped = (): boolean =>
-      signal?.aborted === true || this.#requests.client.closed.aborted;
+  /** Yields the items of each page to the user, and ends without an error when the watch is stopped. */
+  async *#deliver<Page, Item extends { readonly revision: number }>(
+    start: Promise<Position>,
+    signal: AbortSignal | undefined,
+    read: (start: Position) => AsyncIterable<Page>,
+    itemsIn: (page: Page) => readonly Item[],
+  ): AsyncGenerator<Item, void> {
     let lastYielded: readonly [revision: number, rollbacks: number] | undefined;
     try {
-      const { revision, rollbacks } = await status;
-      let since = requested ?? revision;
-      if (since > revision)
-        throw new ChangesForgottenError(since, `its latest revision is ${revision}`);
-      let stream: PollStream | undefined;
-      while (!isStopped()) {
-        const request = { type: 'changes', prefix, since } as const;
-        // Use single polls until the first change: many watches end there, and would leave a stream behind.
-        if (lastYielded !== undefined) stream ??= this.#requests.stream(request, signal);
-        // A stream is a promise of one reply and the `next` stream. `polled` is undefined if no reply came.
-        const streamed = await stream;
-        const polled = stream
-          ? streamed && decodeReply(streamed.message)
-          : await this.#requests.poll(request, signal);
-        stream = streamed?.next;
-        const reply =
-          polled?.type === 'changed' ? polled : await this.#readChanges(request, polled, signal);
-        if (rollbacks !== this.#rollbacks) throw new ChangesForgottenError(since, ROLLED_BACK);
-        if (reply.changes.length === 0) this.#checkLeader(since);
-        for (const change of reply.changes) {
-          if (isStopped()) return;
-          lastYielded = [change.revision, rollbacks];
-          yield toStoreChange(change);
+      const position = await start;
+      for await (const page of read(position)) {
+        for (const item of itemsIn(page)) {
+          if (this.#isStopped(signal)) return;
+          lastYielded = [item.revision, position.rollbacks];
+          yield item;
         }
-        since = reply.revision;
       }
     } catch (error) {
-      if (!isStopped()) throw error;
+      if (!this.#isStopped(signal)) throw error;
     } finally {
       if (lastYielded !== undefined) this.#remember(...lastYielded);
     }
   }
 
+  /** Joins the parts of a commit that several replies have. If the start lies within a commit, it reads all of that. */
+  async *#commitPages(
+    request: WatchRequest,
+    start: Position,
+    signal: AbortSignal | undefined,
+  ): AsyncGenerator<CommitPage, void> {
+    let open: { readonly revision: number; readonly changes: StoreChange[] } | undefined;
+    let revision = start.since;
+    for await (const reply of this.#replies(request, start, signal)) {
+      const parts = reply.type === 'commits' ? reply.commits : [];
+      const first = parts[0]?.first ?? Number.POSITIVE_INFINITY;
+      if (first <= start.since && revision === start.since && open === undefined) {
+        if (first === 0)
+          throw new ChangesForgottenError(revision, 'it keeps only a part of the next transaction');
+        return yield* this.#commitPages(request, { ...start, since: first - 1 }, signal);
+      }
+      const commits: StoreCommit[] = [];
+      for (const { last, changes } of parts) {
+        if (open !== undefined && open.revision < last) commits.push(open);
+        if (open?.revision !== last) open = { revision: last, changes: [] };
+        for (const change of changes) open.changes.push(toStoreChange(change));
+      }
+      if (open !== undefined && open.revision <= reply.revision) {
+        commits.push(open);
+        open = undefined;
+      }
+      revision = open === undefined ? reply.revision : (commits.at(-1)?.revision ?? revision);
+      yield { revision, commits };
+    }
+  }
+
+  /** Yields the replies to a request that continues each time where the last one ended. */
+  async *#replies(
+    selection: WatchRequest,
+    start: Position,
+    signal: AbortSignal | undefined,
+  ): AsyncGenerator<WatchReply, void> {
+    let { since } = start;
+    let hasChanged = false;
+    let stream: PollStream | undefined;
+    while (!this.#isStopped(signal)) {
+      const request = { ...selection, since };
+      // Use single polls until the first change: many watches end there, and would leave a stream behind.
+      if (hasChanged) stream ??= this.#requests.stream(request, signal);
+      // A stream is a promise of one reply and the `next` stream. `polled` is undefined if no reply came.
+      const streamed = await stream;
+      const polled = stream
+        ? streamed && decodeReply(streamed.message)
+        : await this.#requests.poll(request, signal);
+      stream = streamed?.next;
+      const reply = isWatchReply(polled)
+        ? polled
+        : await this.#readChanges(request, polled, signal);
+      if (start.rollbacks !== this.#rollbacks) throw new ChangesForgottenError(since, ROLLED_BACK);
+      if (isEmpty(reply)) this.#checkLeader(since);
+      else hasChanged = true;
+      yield reply;
+      since = reply.revision;
+    }
+  }
+
   /** Falls back to an ordinary read after a poll has failed with the reply `polled`. */
   async #readChanges(
-    request: UserRequest & { readonly type: 'changes' },
+    request: WatchRequest,
     polled: StoreReply | undefined,
     signal: AbortSignal | undefined,
-  ): Promise<StoreReply & { readonly type: 'changed' }> {
+  ): Promise<WatchReply> {
     const requests = this.#requests;
     const { since } = request;
     POLL_FAILED.hit();
     const unchanged = { type: 'changed', revision: since, changes: [] } as const;
-    const reply = (await this.#read(request, signal)) ?? unchanged;
+    const reply = (await this.#requests.askUntilAnswered(request, signal)) ?? unchanged;
     if (reply.type === 'forgotten') {
       READ_FORGOTTEN.hit();
       const retried = await pollPastForgotten(requests, request, signal);
@@ -237,10 +327,9 @@ export class Watches {
         `it keeps only those after revision ${reply.revision}`,
       );
     }
-    if (reply.type !== 'changed') throw errorOf(request, reply);
+    if (!isWatchReply(reply)) throw errorOf(request, reply);
     const wasPollRejected = polled !== undefined;
-    if (reply.changes.length === 0 && wasPollRejected)
-      await requests.sleep(FALLBACK_INTERVAL_MS, signal);
+    if (isEmpty(reply) && wasPollRejected) await requests.sleep(FALLBACK_INTERVAL_MS, signal);
     return reply;
   }
 
@@ -271,15 +360,33 @@ export class Watches {
  */
 export async function pollPastForgotten(
   requests: Pick<StoreRequests, 'poll'>,
-  request: UserRequest & { readonly type: 'changes' },
+  request: WatchRequest,
   signal: AbortSignal | undefined,
-): Promise<(StoreReply & { readonly type: 'changed' }) | undefined> {
+): Promise<WatchReply | undefined> {
   for (let count = 0; count < MAX_UNANSWERED_POLLS; count++) {
     const reply = await requests.poll(request, signal);
-    if (reply !== undefined) return reply.type === 'changed' ? reply : undefined;
+    if (reply !== undefined) return isWatchReply(reply) ? reply : undefined;
   }
   return undefined;
 }
+
+function requestOf(type: WatchRequest['type'], { prefix, key }: WatchOptions): WatchRequest {
+  if (prefix !== undefined && key !== undefined)
+    throw new TypeError('A watch has a prefix or a key, but not both');
+  if (type === 'changes') return { type, prefix: prefix ?? '', since: 0 };
+  return { type, prefix: key ?? prefix ?? '', isKey: key !== undefined, since: 0 };
+}
+
+const isWatchReply = (reply: StoreReply | undefined): reply is WatchReply =>
+  reply?.type === 'changed' || reply?.type === 'commits';
+
+const isEmpty = (reply: WatchReply): boolean =>
+  (reply.type === 'changed' ? reply.changes : reply.commits).length === 0;
+
+const changesIn = (reply: WatchReply): readonly StoreChange[] =>
+  (reply.type === 'changed' ? reply.changes : reply.commits.flatMap(({ changes }) => changes)).map(
+    toStoreChange,
+  );
 
 const toStoreChange = (change: ChangeMessage): StoreChange =>
   change.type === 'setLong' ? { ...change, type: 'set' } : change;

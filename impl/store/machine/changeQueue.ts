@@ -26,16 +26,22 @@ const OFFSETS = { length: 4, recordType: 8, type: 12, revision: 16, keyLength: 2
 const CHANGE = oneOf(
   changesWith(field<ByteString, ByteString>('latin1', (input) => input.string())),
 );
-const RECORD = oneOf({ change: { number: RECORDS.change.number, fields: { change: CHANGE } } });
+const RECORD = oneOf({
+  change: { ...RECORDS.change, fields: { change: CHANGE } },
+  laterChange: { ...RECORDS.laterChange, fields: { change: CHANGE } },
+});
 
 /** Decodes a record without its mark and length. Returns `undefined` unless it is a well-formed change. */
-export const decodeChange = (record: Uint8Array): ChangeMessage | undefined =>
-  decode(RECORD, record)?.change;
+export const decodeChangeRecord = (record: Uint8Array, version?: number) =>
+  decode(RECORD, record, version);
+
+const isChangeType = (recordType: number): boolean =>
+  recordType === RECORDS.change.number || recordType === RECORDS.laterChange.number;
 
 /** If the record at `start` is a change that sets a value, returns the offset of its key's length. */
 export function keyFieldOfSet(records: Uint8Array, start: number): number | undefined {
   const isSet =
-    readInt32(records, start + OFFSETS.recordType) === RECORDS.change.number
+    isChangeType(readInt32(records, start + OFFSETS.recordType))
     && readInt32(records, start + OFFSETS.type) === CHANGES.set.number;
   return isSet ? start + OFFSETS.keyLength : undefined;
 }
@@ -66,13 +72,16 @@ class ChangeSegment {
   }
 
   /** Adds a record of `length` bytes, and writes all that precedes its key. Returns the offset of the key. */
-  begin(length: number, type: number, keyLength: number): number {
+  begin(length: number, type: number, keyLength: number, isLater = false): number {
     const { nextRevision } = this;
     const view = this.#view;
     const start = this.#start(nextRevision);
     view.setInt32(start, RECORD_MARK);
     view.setInt32(start + OFFSETS.length, length - OFFSETS.recordType);
-    view.setInt32(start + OFFSETS.recordType, RECORDS.change.number);
+    view.setInt32(
+      start + OFFSETS.recordType,
+      (isLater ? RECORDS.laterChange : RECORDS.change).number,
+    );
     view.setInt32(start + OFFSETS.type, type);
     view.setUint32(start + OFFSETS.revision, nextRevision / 2 ** 32);
     view.setUint32(start + OFFSETS.revision + 4, nextRevision);
@@ -83,7 +92,15 @@ class ChangeSegment {
 
   change(revision: number): ChangeMessage {
     const start = this.#start(revision) + OFFSETS.recordType;
-    return decodeChange(this.buffer.subarray(start, this.#start(revision + 1))) as ChangeMessage;
+    const record = decodeChangeRecord(this.buffer.subarray(start, this.#start(revision + 1)));
+    return record?.change as ChangeMessage;
+  }
+
+  /** Whether the change belongs to the same commit as the previous one. */
+  isLater(revision: number): boolean {
+    return (
+      this.#view.getInt32(this.#start(revision) + OFFSETS.recordType) === RECORDS.laterChange.number
+    );
   }
 
   type(revision: number): number {
@@ -157,23 +174,34 @@ export class ChangeQueue {
   }
 
   /** Adds the next change. Only a set has a value. */
-  push(type: ChangeMessage['type'], key: ByteString, value: ByteString | undefined): void {
+  push(
+    type: ChangeMessage['type'],
+    key: ByteString,
+    value: ByteString | undefined,
+    isLater: boolean,
+  ): void {
     const length =
       OFFSETS.key + key.length + (value === undefined ? 0 : LENGTH_BYTES + value.length);
     const segment = this.#segmentForNext(length);
     const { buffer } = segment;
-    const keyEnd = writeBytes(key, buffer, segment.begin(length, CHANGES[type].number, key.length));
+    const keyEnd = writeBytes(
+      key,
+      buffer,
+      segment.begin(length, CHANGES[type].number, key.length, isLater),
+    );
     if (value !== undefined) writeBytes(value, buffer, buffer.writeInt32BE(value.length, keyEnd));
   }
 
   /** Copies a record without its mark and length, if it is a well-formed set with the next revision. */
-  pushEncodedSet(record: Buffer): boolean {
+  pushEncodedSet(record: Buffer, version: number): boolean {
     const wordAt = (offset: number): number => readInt32(record, offset - OFFSETS.recordType) >>> 0;
     const keyEnd = endOfField(record, OFFSETS.keyLength - OFFSETS.recordType);
     const isNextSet =
       keyEnd !== undefined
       && endOfField(record, keyEnd) === record.length
-      && wordAt(OFFSETS.recordType) === RECORDS.change.number
+      && isChangeType(wordAt(OFFSETS.recordType))
+      && (version >= RECORDS.laterChange.since
+        || wordAt(OFFSETS.recordType) === RECORDS.change.number)
       && wordAt(OFFSETS.type) === CHANGES.set.number
       && wordAt(OFFSETS.revision) * 2 ** 32 + wordAt(OFFSETS.revision + 4) === this.latest + 1
       && this.latest < Number.MAX_SAFE_INTEGER;

@@ -1,23 +1,50 @@
 /**
- * # The store's keys, with their values, timers and waiters
+ * # The store's keys, with their values, revisions, timers and waiters
  *
- * Each write here keeps them consistent with each other and with the store's budget.
+ * Each write here keeps them consistent with each other, with the change log and with the store's budget.
  *
  * A key that expires has a *timer*. It is `starting` until a tick sets its deadline, and then `running`, when it is
  * stored as that deadline. `time.timersSet` counts all timers ever set, and so numbers them.
  */
-import type { DEFAULT_LIMITS, StoreLimits } from '../../../spec/apps/store.ts';
+
+import { REVISIONS_VERSION } from '../../../spec/apps/storeRevisions.ts';
+import type { DEFAULT_LIMITS, StoreLimits } from '../../../spec/apps/storeState.ts';
 import { ENTRY_BYTES, type EntryMap } from '../../apps/entryMap.ts';
+import type { EntryPage } from '../../apps/entryPage.ts';
 import type { ByteString, StoredValue } from '../../apps/fields.ts';
 import type { OutgoingMessage } from '../../apps/messages.ts';
+import { NO_STAMP, type Stamp } from '../../apps/stamps.ts';
+import { Tap } from '../../framework/probes.ts';
+import type { KeyEffect, StoreChanges } from './storeChanges.ts';
 import type { OPERATION_REPLIES } from './storeMessages.ts';
 import { StoreQueues } from './storeQueues.ts';
 import { type StoredTimer, StoreTime } from './storeTime.ts';
+import { endOfPrefix } from './storeUsers.ts';
 
 export type Reply = OutgoingMessage<typeof OPERATION_REPLIES>;
 
-/** A write. The value is `undefined` if the key was deleted. */
-export type KeyChange = readonly [key: ByteString, value: StoredValue | undefined];
+/** A write of version 1, which has no revision. */
+export const UNNUMBERED_WRITE = new Tap<[key: ByteString, value: StoredValue | undefined]>(
+  'unnumberedWrite',
+);
+
+/** A key's timer, and its deadline by the wall clock. */
+export interface Expiry {
+  readonly timer: StoredTimer;
+  readonly deadline?: number | undefined;
+}
+
+/** The entries that a prefix had, and their timers. */
+export interface DeletedPrefix {
+  readonly pages: readonly EntryPage[];
+  readonly expiries: readonly (readonly [ByteString, Expiry])[];
+}
+
+/** The changes of a transaction that may still fail. Deleted pages stand for their keys, which would fill the heap. */
+export class UncommittedChanges {
+  readonly items: (readonly [key: ByteString, effect: KeyEffect] | DeletedPrefix)[] = [];
+  count = 0;
+}
 
 type AllLimits = StoreLimits & Readonly<Record<keyof typeof DEFAULT_LIMITS, number>>;
 
@@ -25,81 +52,161 @@ export const NOT_FOUND: Reply = { type: 'notFound' };
 export const STORED = { type: 'stored' } as const;
 export const INVALID = { type: 'invalid' } as const;
 
-/** The bytes charged to the budget for a timer. */
+/** The bytes charged to the budget for a timer, or for a deadline. */
 export const timerBytes = (key: ByteString): number => ENTRY_BYTES + key.length;
+
+const expiryBytes = (key: ByteString, expiry: Expiry | undefined): number =>
+  expiry === undefined ? 0 : timerBytes(key) * (expiry.deadline === undefined ? 1 : 2);
 
 export class Keyspace {
   readonly entries: EntryMap;
+  readonly changes: StoreChanges;
   readonly limits: AllLimits;
   readonly time = new StoreTime();
   readonly queues = new StoreQueues(this.time);
   /** The keys with waiters that the current request has deleted. */
   readonly freed = new Set<ByteString>();
-  /** The changes of a transaction that may still fail. */
-  uncommitted: KeyChange[] | undefined;
+  version = 1;
+  /** The revision of the keys without a stamp: that of the upgrade to a version with stamps. */
+  baseRevision = 0;
+  /** The revision before the current request. */
+  committed = 0;
+  uncommitted: UncommittedChanges | undefined;
   operationsExecuted = 0;
-  readonly #onChange: (...change: KeyChange) => void;
 
-  /** `onChange` is called for each committed change. */
-  constructor(entries: EntryMap, limits: AllLimits, onChange: (...change: KeyChange) => void) {
+  constructor(entries: EntryMap, changes: StoreChanges, limits: AllLimits) {
     this.entries = entries;
+    this.changes = changes;
     this.limits = limits;
-    this.#onChange = onChange;
   }
 
-  expire(key: ByteString, ttl: number): Reply {
-    const { time } = this;
-    const fits = time.get(key) !== undefined || this.entries.reserve(timerBytes(key));
-    if (!fits) return { type: 'full' };
-    time.set(key, time.next(ttl));
+  get hasRevisions(): boolean {
+    return this.version >= REVISIONS_VERSION;
+  }
+
+  /** Returns a key's revision and the count of its timer changes, if it exists. */
+  stampOf(key: ByteString): { revision: number; timerChanges: number } | undefined {
+    const stamp = this.entries.stampOf(key);
+    return stamp && { revision: stamp[0] ?? this.baseRevision, timerChanges: stamp[1] ?? 0 };
+  }
+
+  expiryOf(key: ByteString): Expiry | undefined {
+    const timer = this.time.get(key);
+    return timer === undefined ? undefined : { timer, deadline: this.time.deadlineOf(key) };
+  }
+
+  /** Replaces or removes a key's timer and deadline. Returns false if they do not fit into the budget. */
+  setExpiry(key: ByteString, expiry: Expiry | undefined): boolean {
+    const previous = this.expiryOf(key);
+    if (previous === undefined && expiry === undefined) return true;
+    if (!this.entries.reserve(expiryBytes(key, expiry) - expiryBytes(key, previous))) return false;
+    this.time.set(key, expiry?.timer);
+    if (expiry?.deadline !== previous?.deadline) this.time.deadlines.set(key, expiry?.deadline);
+    return true;
+  }
+
+  /** The key must exist, with this value. */
+  expire(key: ByteString, value: StoredValue, ttl: number, deadline: number | undefined): Reply {
+    if (!this.setExpiry(key, { timer: this.time.next(ttl), deadline })) {
+      this.time.timersSet--;
+      return { type: 'full' };
+    }
+    this.#countTimerChange(key, value);
     return STORED;
   }
 
-  /** Removes and returns a key's timer. */
-  persist(key: ByteString): StoredTimer | undefined {
-    const timer = this.time.get(key);
-    if (timer === undefined) return undefined;
-    this.time.set(key, undefined);
-    this.entries.reserve(-timerBytes(key));
-    return timer;
+  /** Returns whether the key had a timer. */
+  persist(key: ByteString, value: StoredValue | undefined): boolean {
+    if (value === undefined || this.time.get(key) === undefined) return false;
+    this.setExpiry(key, undefined);
+    this.#countTimerChange(key, value);
+    return true;
   }
 
-  /** Reinstates a timer that was removed. It fits in the budget, because it did before. */
-  restoreTimer(key: ByteString, timer: StoredTimer | undefined): void {
-    if (timer === undefined) return;
-    this.entries.reserve(timerBytes(key));
-    this.time.set(key, timer);
+  #countTimerChange(key: ByteString, value: StoredValue): void {
+    const stamp = this.hasRevisions ? this.stampOf(key) : undefined;
+    if (stamp !== undefined && stamp.revision <= this.committed)
+      this.entries.put(key, value, [stamp.revision, stamp.timerChanges + 1]);
   }
 
   /** Removes the key's timer first, so that the value can use its share of the budget. */
   overwrite(key: ByteString, value: StoredValue): Reply {
-    const timer = this.persist(key);
+    const expiry = this.expiryOf(key);
+    if (expiry !== undefined) this.setExpiry(key, undefined);
     const reply = this.write(key, value, STORED);
-    if (reply !== STORED) this.restoreTimer(key, timer);
+    if (reply !== STORED) this.setExpiry(key, expiry);
     return reply;
-  }
-
-  /** Like `put`, but also records the change. */
-  write(key: ByteString, value: StoredValue, success: Reply): Reply {
-    const reply = this.put(key, value, success);
-    if (reply === success) this.recordChange(key, value);
-    return reply;
-  }
-
-  recordChange(key: ByteString, value: StoredValue | undefined): void {
-    if (this.uncommitted !== undefined) this.uncommitted.push([key, value]);
-    else this.#onChange(key, value);
   }
 
   /** Sets a key and returns `success`, unless the value is too long or the store is full. */
-  put(key: ByteString, value: StoredValue, success: Reply): Reply {
+  write(key: ByteString, value: StoredValue, success: Reply): Reply {
     if (value.length > this.limits.valueBytes) return INVALID;
-    return this.entries.put(key, value) ? success : { type: 'full' };
+    const revision = this.changes.revision + (this.uncommitted?.count ?? 0) + 1;
+    const stamp: Stamp = this.hasRevisions ? [revision] : NO_STAMP;
+    if (!this.entries.put(key, value, stamp)) return { type: 'full' };
+    this.#recordChange(key, { value });
+    return success;
   }
 
-  delete(key: ByteString): void {
-    this.persist(key);
+  /** The key must exist. */
+  delete(key: ByteString, effect: 'deleted' | 'expired'): void {
+    this.#release(key);
     this.entries.delete(key);
+    this.#recordChange(key, effect);
+  }
+
+  deletePrefix(prefix: ByteString): DeletedPrefix {
+    const pages = this.entries.deleteRange(prefix, endOfPrefix(prefix));
+    const expiries: (readonly [ByteString, Expiry])[] = [];
+    for (const key of this.time.size + this.queues.size > 0 ? keysIn(pages) : []) {
+      const expiry = this.expiryOf(key);
+      if (expiry !== undefined && this.uncommitted !== undefined) expiries.push([key, expiry]);
+      this.#release(key);
+    }
+    const deleted = { pages, expiries };
+    if (this.uncommitted === undefined) this.#recordPrefix(deleted);
+    else {
+      this.uncommitted.items.push(deleted);
+      this.uncommitted.count += countIn(pages);
+    }
+    return deleted;
+  }
+
+  /** Records the changes of the transaction that has succeeded. */
+  commitTransaction(): void {
+    const items = this.uncommitted?.items ?? [];
+    this.uncommitted = undefined;
+    for (const item of items) {
+      if ('pages' in item) this.#recordPrefix(item);
+      else this.#recordChange(...item);
+    }
+  }
+
+  /** Removes the timer of a key that is deleted, and notes that its waiters may have it. */
+  #release(key: ByteString): void {
+    this.setExpiry(key, undefined);
     if (this.queues.first(key) !== undefined) this.freed.add(key);
   }
+
+  #recordPrefix({ pages }: DeletedPrefix): void {
+    for (const key of keysIn(pages)) this.#recordChange(key, 'deleted');
+  }
+
+  #recordChange(key: ByteString, effect: KeyEffect): void {
+    const { changes, uncommitted } = this;
+    if (uncommitted !== undefined) {
+      uncommitted.items.push([key, effect]);
+      uncommitted.count++;
+    } else if (this.version > 1)
+      changes.note(key, effect, this.hasRevisions && changes.revision > this.committed);
+    else UNNUMBERED_WRITE.emit(key, typeof effect === 'string' ? undefined : effect.value);
+  }
+}
+
+export const countIn = (pages: readonly EntryPage[]): number =>
+  pages.reduce((sum, { count }) => sum + count, 0);
+
+function* keysIn(pages: readonly EntryPage[]): Generator<ByteString> {
+  for (const page of pages)
+    for (let index = 0; index < page.count; index++) yield page.keyAt(index);
 }

@@ -11,7 +11,7 @@
  * A store starts at `version` 1, which has only entries. An upgrade raises the version, and so enables more requests.
  */
 
-import { DEFAULT_LIMITS, REPLY_CACHE, type StoreLimits } from '../../../spec/apps/store.ts';
+import { REPLY_CACHE } from '../../../spec/apps/store.ts';
 import {
   decodeManagement,
   encodeManagementReply,
@@ -20,11 +20,13 @@ import {
   type ManagementReply,
   type ManagementRequest,
 } from '../../../spec/apps/storeMessages.ts';
+import { REVISIONS_VERSION } from '../../../spec/apps/storeRevisions.ts';
+import { DEFAULT_LIMITS, type StoreLimits } from '../../../spec/apps/storeState.ts';
 import { CHUNK_BYTES, defineServiceClass, EntryMap } from '../../apps/entryMap.ts';
-import { type ByteString, bufferOf, type StoredValue } from '../../apps/fields.ts';
+import { type ByteString, bufferOf } from '../../apps/fields.ts';
 import type { IncomingMessage } from '../../apps/messages.ts';
 import type { Service, ServiceClass } from '../../apps/service.ts';
-import { Limit, Probe, Tap } from '../../framework/probes.ts';
+import { Limit, Probe } from '../../framework/probes.ts';
 import type { RepeatFinder } from '../../framework/repeats.ts';
 import { INVALID, Keyspace, NOT_FOUND, STORED } from './keyspace.ts';
 import {
@@ -78,18 +80,13 @@ const defaultLimits = (): StoreLimits => ({
 
 const KEY_EXPIRES = new Probe('store', 'a key expires');
 
-/** A write of version 1, which has no revision. */
-export const UNNUMBERED_WRITE = new Tap<[key: ByteString, value: StoredValue | undefined]>(
-  'unnumberedWrite',
-);
-
 type Request = IncomingMessage<typeof REQUESTS>;
+type Watched = (Request & { type: 'batch' })['watched'][number];
 
 export class StoreStateMachine implements Service {
-  /** The server reads these fields to keep time, serve watchers and admit users. Only requests modify them. */
-  version = 1;
   /** The backup or import for which the revision was last raised, so that this happens only once. */
   bumpedFor = '';
+  /** The server reads these fields to keep time, serve watchers and admit users. Only requests modify them. */
   readonly users = new StoreUsers();
   readonly time: StoreTime;
   readonly queues: StoreQueues;
@@ -101,13 +98,14 @@ export class StoreStateMachine implements Service {
     const allLimits = { ...DEFAULT_LIMITS, ...limits };
     const entries = new EntryMap({ keysAs: 'latin1', chunkBytes, ...limits });
     this.changes = new StoreChanges(allLimits, chunkBytes);
-    this.#keyspace = new Keyspace(entries, allLimits, (key, value) => {
-      if (this.version > 1) this.changes.note(key, value);
-      else UNNUMBERED_WRITE.emit(key, value);
-    });
+    this.#keyspace = new Keyspace(entries, this.changes, allLimits);
     this.time = this.#keyspace.time;
     this.queues = this.#keyspace.queues;
     this.#estimator = new ReplyEstimator(entries, this.changes, limits);
+  }
+
+  get version(): number {
+    return this.#keyspace.version;
   }
 
   get operationsExecuted(): number {
@@ -149,6 +147,7 @@ export class StoreStateMachine implements Service {
   }
 
   handleRequest(bytes: Uint8Array): Uint8Array {
+    this.#keyspace.committed = this.changes.revision;
     const reply = this.#handle(bytes);
     handOver(this.#keyspace);
     return reply;
@@ -176,9 +175,12 @@ export class StoreStateMachine implements Service {
   }
 
   #manage(request: ManagementRequest): ManagementReply {
+    const keyspace = this.#keyspace;
     if (request.type === 'upgrade') {
       if (request.version <= this.version || request.version > LATEST_VERSION) return INVALID;
-      this.version = request.version;
+      if (!keyspace.hasRevisions && request.version >= REVISIONS_VERSION)
+        keyspace.baseRevision = this.changes.revision;
+      keyspace.version = request.version;
       return STORED;
     }
     if (request.type === 'bumpRevision') {
@@ -188,22 +190,21 @@ export class StoreStateMachine implements Service {
       this.changes.skipTo(revision);
       return STORED;
     }
-    if (request.type !== 'tick') return this.users.manage(request);
-    const { time, changes } = this;
-    const { expiredAtOnce } = this.#keyspace.limits;
+    if (request.type !== 'tick' && request.type !== 'wallTick') return this.users.manage(request);
+    const { time } = this;
+    const { expiredAtOnce } = keyspace.limits;
     if (!time.tick(request)) return { type: 'stale' };
     for (let count = 0; count < expiredAtOnce; count++) {
-      const key = time.due;
+      const key = time.dueAfter(request);
       if (key === undefined) break;
       KEY_EXPIRES.hit();
       EXPIRED_AT_ONCE.hitIf(count + 1 === expiredAtOnce);
-      this.#keyspace.delete(key);
-      changes.keep({ type: 'expired', revision: changes.revision + 1, key });
+      keyspace.delete(key, 'expired');
     }
     for (let left = expiredAtOnce; left > 0; left--) {
       const waiter = this.queues.due;
       if (waiter === undefined) break;
-      dequeue(this.#keyspace, waiter);
+      dequeue(keyspace, waiter);
     }
     return STORED;
   }
@@ -224,8 +225,11 @@ export class StoreStateMachine implements Service {
         return { type: 'status', revision: this.changes.revision, keys, expiring };
       }
       case 'changes':
-        return this.changes.read(request.prefix, request.since);
+        return this.changes.read(request);
+      case 'commits':
+        return this.changes.readCommits(request, keyspace.baseRevision);
       case 'range':
+      case 'readRange':
         return range(keyspace, request);
       case 'batch':
         return this.#batch(request);
@@ -245,17 +249,15 @@ export class StoreStateMachine implements Service {
         const value = keyspace.entries.get(key) ?? '';
         return { type: 'holder', revision: this.changes.revision, value };
       }
-      case 'set':
-        // Reading the value that is overwritten would copy it.
-        return execute(keyspace, request, undefined);
       default:
-        return execute(keyspace, request, keyspace.entries.get(request.key));
+        return execute(keyspace, request);
     }
   }
 
   /** Handles the parts until their replies or their work exceed a limit; see `spec/apps/storeEach.ts`. */
   #each(each: Request & { type: 'each' }, user: ByteString | undefined): SentReply {
-    const { repliesBytes, eachWork } = this.#keyspace.limits;
+    const keyspace = this.#keyspace;
+    const { repliesBytes, eachWork } = keyspace.limits;
     const maxReplyBytes = Math.min(each.maxReplyBytes, repliesBytes);
     const mayManage = user === undefined && !each.readOnly;
     const headerBytes = user === undefined ? 0 : userHeaderBytes(user.length);
@@ -263,6 +265,7 @@ export class StoreStateMachine implements Service {
     let replyBytes = 0;
     let work = 0;
     for (const part of each.requests) {
+      keyspace.committed = this.changes.revision;
       const request = decodePart(part, user, each.readOnly, this.version);
       let reply: (typeof replies)[number];
       if (request === undefined) {
@@ -271,10 +274,12 @@ export class StoreStateMachine implements Service {
       } else {
         work += workOf(request, this.changes);
         const answer = this.#answer(request);
-        if (answer.type === 'entries') work += answer.entries.length;
+        if (answer.type === 'entries' || answer.type === 'readEntries')
+          work += answer.entries.length;
         reply = answer.type === 'found' ? answer : encodeCached(answer);
       }
-      handOver(this.#keyspace);
+      handOver(keyspace);
+      if (keyspace.hasRevisions) work += this.changes.revision - keyspace.committed;
       replies.push(reply);
       replyBytes += reply instanceof Uint8Array ? reply.length : sizeOfReply(reply);
       if (replyBytes > maxReplyBytes || work > eachWork) break;
@@ -285,7 +290,9 @@ export class StoreStateMachine implements Service {
   /** Executes the requests if no watched key has changed. Once the replies exceed their limit, rejects the rest. */
   #batch({ watched, requests }: Request & { type: 'batch' }): SentReply {
     const { repliesBytes } = this.#keyspace.limits;
-    const holds = this.changes.areUnchanged(watched);
+    const holds =
+      watched.every((each) => each.type === 'unchanged' || this.#isUntouched(each))
+      && this.changes.areUnchanged(watched.filter((each) => each.type === 'unchanged'));
     let bytes = 0;
     const replies = (holds ? requests : []).map((request) => {
       const reply = bytes > repliesBytes ? INVALID : this.#answer(request);
@@ -293,6 +300,11 @@ export class StoreStateMachine implements Service {
       return reply as SentBatchedReply;
     });
     return { type: 'batched', holds, replies };
+  }
+
+  #isUntouched({ key, revision, timerChanges }: Watched & { type: 'untouched' }): boolean {
+    const stamp = this.#keyspace.stampOf(key);
+    return stamp?.revision === revision && stamp.timerChanges === timerChanges;
   }
 }
 

@@ -4,13 +4,15 @@
  * Implements `spec/apps/storeChanges.ts`. Each write of a key is a *change* with the next *revision* number. Watchers
  * read the changes after a revision. Beyond a budget in bytes, the oldest are *forgotten*: removed from the queue.
  *
+ * The changes of one request are a *commit*. Each but the first is marked as *later*.
+ *
  * One request can write more than the budget. So the keys of forgotten changes are kept for longer, within a second budget.
  * They are not part of the replicated state, and no request reads them. Only the server does, for its watchers.
  */
 
-import { DEFAULT_LIMITS } from '../../../spec/apps/store.ts';
 import type { ChangeLimits } from '../../../spec/apps/storeChanges.ts';
-import type { ChangeMessage } from '../../../spec/apps/storeMessages.ts';
+import type { ChangeMessage, Commit } from '../../../spec/apps/storeMessages.ts';
+import { DEFAULT_LIMITS } from '../../../spec/apps/storeState.ts';
 import { ENTRY_BYTES } from '../../apps/entryMap.ts';
 import { type ByteString, bytesOf, type StoredValue } from '../../apps/fields.ts';
 import { MAX_LIST_LENGTH } from '../../apps/messages.ts';
@@ -58,6 +60,20 @@ const MAX_FORGOTTEN_KEY_BYTES = new Limit(256, {
   goal: 'the key of a forgotten change is truncated',
 });
 
+export type KeyEffect = { readonly value: StoredValue } | 'deleted' | 'expired';
+
+/** The bounds of a commit with more changes are remembered, since every watcher would scan it. */
+const LARGE_COMMIT = 256;
+
+type CommitBounds = Pick<Commit, 'first' | 'last'>;
+
+/** The changes after revision `since` to keys with `prefix`, or with `isKey` to that key. */
+interface Selection {
+  readonly prefix: ByteString;
+  readonly isKey?: boolean;
+  readonly since: number;
+}
+
 export class StoreChanges {
   readonly #limits: ChangeLimits;
   readonly #chunkBytes: number;
@@ -67,6 +83,7 @@ export class StoreChanges {
   readonly #keepsForgottenKeys: boolean;
   /** The latest forgotten changes, without values. */
   #forgottenKeys: StoreChanges | undefined;
+  #largeCommits: readonly CommitBounds[] = [];
 
   constructor(limits: ChangeLimits, chunkBytes: number, keepsForgottenKeys = true) {
     this.#limits = limits;
@@ -90,13 +107,13 @@ export class StoreChanges {
     return Math.ceil(this.#bytes / Math.max(this.revision - this.forgotten, 1));
   }
 
-  /** Records that a key was set, or deleted if `value` is undefined. */
-  note(key: ByteString, value: StoredValue | undefined): void {
+  /** Records that a key was set, or how it was removed. */
+  note(key: ByteString, effect: KeyEffect, isLater: boolean): void {
     const revision = this.revision + 1;
-    if (value === undefined) this.keep({ type: 'deleted', revision, key });
-    else if (CHANGED_VALUE_BYTES.hitIf(value.length > this.#limits.changedValueBytes))
-      this.keep({ type: 'setLong', revision, key });
-    else this.keep({ type: 'set', revision, key, value: value.toString('latin1') });
+    if (typeof effect === 'string') this.keep({ type: effect, revision, key }, isLater);
+    else if (CHANGED_VALUE_BYTES.hitIf(effect.value.length > this.#limits.changedValueBytes))
+      this.keep({ type: 'setLong', revision, key }, isLater);
+    else this.keep({ type: 'set', revision, key, value: effect.value.toString('latin1') }, isLater);
   }
 
   /** Continues at a higher revision, and forgets all changes. */
@@ -113,17 +130,17 @@ export class StoreChanges {
   }
 
   /** Appends the next change. */
-  keep(change: ChangeMessage): void {
+  keep(change: ChangeMessage, isLater: boolean): void {
     CHANGE_KEPT.emit(change);
     const { type, key } = change;
     const value = type === 'set' ? change.value : undefined;
-    this.#queue.push(type, key, value);
+    this.#queue.push(type, key, value, isLater);
     this.#charge(key.length + (value?.length ?? 0));
   }
 
   /** Like {@link keep} for a snapshot's record, but faster. Returns false unless it is the next change, and a set. */
-  keepEncodedSet(record: Buffer): boolean {
-    if (!this.#queue.pushEncodedSet(record)) return false;
+  keepEncodedSet(record: Buffer, version: number): boolean {
+    if (!this.#queue.pushEncodedSet(record, version)) return false;
     const { revision } = this;
     const segment = this.#queue.segmentOf(revision);
     CHANGE_KEPT.emit({ type: 'set', revision, key: segment.key(revision) });
@@ -160,19 +177,19 @@ export class StoreChanges {
     return keys !== undefined && keys.forgotten <= since ? keys : undefined;
   }
 
-  /** Advances `since` past all forgotten changes, if it is known that none of them has a key with the prefix. */
-  skipForgotten(prefix: ByteString, since: number): number {
+  /** Advances `since` past all forgotten changes, if it is known that none of them is selected. */
+  skipForgotten({ prefix, isKey, since }: Selection): number {
     const keys = since < this.forgotten ? this.#forgottenKeysAfter(since) : undefined;
     if (keys === undefined) return since;
     const truncated = prefix.slice(0, MAX_FORGOTTEN_KEY_BYTES.value);
     for (let previous = since; previous < keys.revision; previous++)
-      if (keys.#queue.segmentOf(previous + 1).hasPrefix(previous + 1, truncated)) return since;
+      if (keys.#matches(previous + 1, truncated, isKey)) return since;
     return this.forgotten;
   }
 
   /** The next forgotten changes after a revision, as many as a reply may have. Empty if their keys are not known. */
   forgottenEvents(since: number) {
-    const reply = this.#forgottenKeysAfter(since)?.read('', since);
+    const reply = this.#forgottenKeysAfter(since)?.read({ prefix: '', since });
     if (reply?.type !== 'changed') return [];
     return reply.changes.map(({ type, revision, key }) => ({
       type: type === 'setLong' ? ('set' as const) : type,
@@ -195,15 +212,26 @@ export class StoreChanges {
     return keys;
   }
 
-  read(prefix: ByteString, since: number): SentReply {
+  #matches(revision: number, prefix: ByteString, isKey: boolean | undefined): boolean {
+    const segment = this.#queue.segmentOf(revision);
+    return (
+      segment.hasPrefix(revision, prefix)
+      && (!isKey || segment.keyLength(revision) === prefix.length)
+    );
+  }
+
+  read({
+    prefix,
+    isKey,
+    since,
+  }: Selection): SentReply & { readonly type: 'changed' | 'forgotten' } {
     if (since < this.forgotten) return { type: 'forgotten', revision: this.forgotten };
     const { rangeEntries, rangeBytes } = this.#limits;
     const changes: ChangeMessage[] = [];
     let bytes = 0;
     for (let previous = since; previous < this.revision; previous++) {
       const revision = previous + 1;
-      const segment = this.#queue.segmentOf(revision);
-      if (!segment.hasPrefix(revision, prefix)) continue;
+      if (!this.#matches(revision, prefix, isKey)) continue;
       bytes += this.#bytesOf(revision);
       if (
         RANGE_ENTRIES.hitIf(changes.length >= rangeEntries)
@@ -211,9 +239,53 @@ export class StoreChanges {
       ) {
         return { type: 'changed', revision: previous, changes };
       }
-      changes.push(segment.change(revision));
+      changes.push(this.#queue.segmentOf(revision).change(revision));
     }
     return { type: 'changed', revision: Math.max(since, this.revision), changes };
+  }
+
+  /** Like {@link read}, by commit. Changes up to the revision `base` have no marks. */
+  readCommits(selection: Selection, base: number): SentReply {
+    if (selection.since < base)
+      return { type: 'forgotten', revision: Math.max(base, this.forgotten) };
+    const reply = this.read(selection);
+    if (reply.type === 'forgotten') return reply;
+    const commits: (CommitBounds & {
+      type: 'commit';
+      changes: (typeof reply.changes)[number][];
+    })[] = [];
+    for (const change of reply.changes) {
+      const commit = commits.at(-1);
+      if (commit !== undefined && change.revision <= commit.last) commit.changes.push(change);
+      else {
+        const { first, last } = this.#commitAt(change.revision);
+        commits.push({
+          type: 'commit',
+          first: first > this.forgotten ? first : 0,
+          last,
+          changes: [change],
+        });
+      }
+    }
+    return { type: 'commits', revision: reply.revision, commits };
+  }
+
+  /** `first` is a forgotten revision if the commit's first change is. */
+  #commitAt(revision: number): CommitBounds {
+    const known = this.#largeCommits.find(
+      ({ first, last }) => first <= revision && revision <= last,
+    );
+    if (known !== undefined) return known;
+    const isLater = (each: number): boolean => this.#queue.segmentOf(each).isLater(each);
+    let first = revision;
+    let last = revision;
+    while (first > this.forgotten && isLater(first)) first--;
+    while (last < this.revision && isLater(last + 1)) last++;
+    if (last - first >= LARGE_COMMIT) {
+      const retained = this.#largeCommits.filter((commit) => commit.last > this.forgotten);
+      this.#largeCommits = [...retained, { first, last }];
+    }
+    return { first, last };
   }
 
   /** Whether each key is known to have had no change after its revision. */

@@ -5,8 +5,9 @@
  * of their cost, exceeds a limit. So work is part of the specification: see `spec/apps/storeEach.ts`. The estimate of a
  * reply's size only paces clients, and may be wrong: see `impl/network/flow/replyPacer.ts`.
  */
-import type { StoreLimits } from '../../../spec/apps/store.ts';
+
 import { STEP_WORK } from '../../../spec/apps/storeEach.ts';
+import type { StoreLimits } from '../../../spec/apps/storeState.ts';
 import type { EntryMap } from '../../apps/entryMap.ts';
 import type { IncomingMessage } from '../../apps/messages.ts';
 import type { StoreChanges } from './storeChanges.ts';
@@ -14,12 +15,13 @@ import { decodeRequest, REQUESTS, tagOf } from './storeMessages.ts';
 
 type Request = IncomingMessage<typeof REQUESTS>;
 
-/** Returns the work of a request before it is executed. For a range, the caller adds the entries that it returns. */
+/** Returns the work of a request before it is executed. The caller adds the entries of a range, and the changes. */
 export function workOf(request: Request, changes: StoreChanges): number {
   switch (request.type) {
     case 'as':
       return workOf(request.request, changes);
     case 'changes':
+    case 'commits':
       return STEP_WORK + countAfter(changes, request.since);
     case 'transaction': {
       const { conditions, operations, otherwise } = request;
@@ -28,7 +30,8 @@ export function workOf(request: Request, changes: StoreChanges): number {
     case 'batch': {
       let work = STEP_WORK * (1 + request.watched.length);
       let earliest = changes.revision;
-      for (const { since } of request.watched) earliest = Math.min(earliest, since);
+      for (const each of request.watched)
+        if (each.type === 'unchanged') earliest = Math.min(earliest, each.since);
       for (const each of request.requests) work += workOf(each, changes);
       return work + countAfter(changes, earliest);
     }
@@ -81,13 +84,17 @@ export class ReplyEstimator {
       case 'as':
         return this.#estimateOf(request.request);
       case 'get':
+      case 'read':
       case 'turn':
         return ITEM_BYTES + (this.#entries.lengthOf(request.key) ?? 0);
       case 'length':
+      case 'revisionOf':
         return ITEM_BYTES;
       case 'range':
+      case 'readRange':
         return this.#estimateRange(request);
-      case 'changes': {
+      case 'changes':
+      case 'commits': {
         const bytes = countAfter(this.#changes, request.since) * this.#changes.meanBytes;
         return Math.min(bytes, this.#limits.rangeBytes);
       }
@@ -124,7 +131,7 @@ export class ReplyEstimator {
     return bytes;
   }
 
-  #estimateRange({ from, to, limit, keysOnly }: Request & { type: 'range' }): number {
+  #estimateRange({ from, to, limit, keysOnly }: Request & { type: 'range' | 'readRange' }): number {
     const { rangeBytes } = this.#limits;
     let bytes = 0;
     let count = 0;

@@ -4,8 +4,9 @@
  * A key that is held as a lock has a queue of *waiters*, each with a timer. When the key is deleted, it gets the value
  * of the first waiter.
  */
-import { DEFAULT_LIMITS } from '../../../spec/apps/store.ts';
+
 import { MAX_TTL } from '../../../spec/apps/storeMessages.ts';
+import { DEFAULT_LIMITS } from '../../../spec/apps/storeState.ts';
 import { isSameValue } from '../../apps/fields.ts';
 import type { IncomingMessage } from '../../apps/messages.ts';
 import { Limit } from '../../framework/probes.ts';
@@ -61,7 +62,7 @@ export function handOver(keyspace: Keyspace): void {
       const waiter = queues.first(key);
       if (waiter === undefined) break;
       const timer = dequeue(keyspace, waiter);
-      if (keyspace.write(key, waiter.value, STORED) === STORED) keyspace.restoreTimer(key, timer);
+      if (keyspace.write(key, waiter.value, STORED) === STORED) keyspace.setExpiry(key, { timer });
     }
   }
 }

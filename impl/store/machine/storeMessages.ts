@@ -28,8 +28,8 @@ import {
 } from '../../apps/messages.ts';
 import { showBytes } from '../../support/counts.ts';
 
-/** A key with its value. See the example of {@link StoreClient}. */
-export type StoreEntry = readonly [key: Buffer, value: Buffer];
+/** A key with its value, and with its revision if that was asked for. See the example of {@link StoreClient}. */
+export type StoreEntry = readonly [key: Buffer, value: Buffer, revision?: number];
 
 const KEY = text<ByteString>((input) => input.string());
 const VALUE = text<StoredValue>((input) => input.storedValue());
@@ -85,6 +85,9 @@ export const OPERATION_REPLIES = {
   notDeleted: { number: 6, fields: {} },
   /** A length, or a sum. */
   number: { number: 8, fields: { number: INTEGER } },
+  /** A value, and the revision of its key. */
+  entry: { number: 22, fields: { value: REPLY_FIELD, revision: NATURAL } },
+  stamp: { number: 23, fields: { revision: NATURAL, timerChanges: NATURAL } },
 } as const satisfies MessageTable;
 
 const OPERATION_REPLY = oneOf(OPERATION_REPLIES);
@@ -115,6 +118,15 @@ export function changesWith<Bytes extends FieldCodec<never, unknown>>(bytes: Byt
 
 const CHANGES = changesWith(REPLY_FIELD);
 
+/** Changes of the commit that has the revisions from `first` to `last`. `first` is 0 if its change is forgotten. */
+const COMMITS = {
+  commit: { number: 1, fields: { first: NATURAL, last: NATURAL, changes: list(oneOf(CHANGES)) } },
+} as const satisfies MessageTable;
+
+const READ_ENTRIES = {
+  entry: { number: 1, fields: { key: REPLY_FIELD, value: REPLY_FIELD, revision: NATURAL } },
+} as const satisfies MessageTable;
+
 /** An encoded reply. That of an operation is written in place, which saves a buffer. */
 const REPLY_PART: FieldCodec<Uint8Array | OutgoingMessage<typeof OPERATION_REPLIES>, Uint8Array> = {
   size: (reply) =>
@@ -142,6 +154,9 @@ export const REPLIES = {
   holder: { number: 20, fields: { revision: NATURAL, value: REPLY_FIELD } },
   /** The replies to the first parts of an `each`. The other parts have had no effect. */
   replies: { number: 21, fields: { replies: list(REPLY_PART) } },
+  readEntries: { number: 24, fields: { more: BOOLEAN, entries: list(oneOf(READ_ENTRIES)) } },
+  /** All requested changes up to this revision, grouped by the commits that made them. */
+  commits: { number: 25, fields: { revision: NATURAL, commits: list(oneOf(COMMITS)) } },
 } as const satisfies MessageTable;
 
 /** Replies as the store passes them to the encoder. */
@@ -174,7 +189,15 @@ type Requests = Readonly<Record<string, RequestSchema>>;
 const noResult = () => undefined;
 const LENGTH = { number: ({ number }) => Number(number) } as const satisfies Results;
 
-/** Operations on a single key. */
+/** A value with the revision of its key's last change. See the example of {@link StoreClient.read}. */
+export interface StoreValue {
+  /** The key's value. */
+  readonly value: Buffer;
+  /** The revision of the key's last change. Setting a time to live is no change. */
+  readonly revision: number;
+}
+
+/** Operations, which a transaction may have. */
 export const OPERATIONS = {
   get: {
     number: 1,
@@ -239,9 +262,35 @@ export const OPERATIONS = {
       notFound: noResult,
     },
   },
+  read: {
+    number: 20,
+    since: 6,
+    fields: { key: KEY },
+    results: {
+      entry: ({ value, revision }): StoreValue => ({ value, revision }),
+      notFound: noResult,
+    },
+    reads: true,
+  },
+  revisionOf: {
+    number: 21,
+    since: 6,
+    fields: { key: KEY },
+    results: { stamp: ({ revision }) => revision, notFound: noResult },
+    reads: true,
+  },
+  /** Like `expire`, but the key also expires when the leader's wall clock has passed `deadline`. */
+  expireAt: {
+    number: 22,
+    since: 6,
+    fields: { key: KEY, ttl: NATURAL, deadline: NATURAL },
+    results: { stored: () => true, notFound: () => false },
+  },
+  /** Returns the number of deleted keys. */
+  deletePrefix: { number: 23, since: 6, fields: { prefix: KEY }, results: LENGTH },
 } as const satisfies Readonly<Record<string, RequestSchema & { readonly results: Results }>>;
 
-/** The conditions of a transaction: a key has a given value, exists, or is missing. */
+/** The conditions of a transaction. */
 export const CONDITIONS = {
   is: { number: 1, since: 1, fields: { key: KEY, value: VALUE } },
   exists: { number: 2, since: 1, fields: { key: KEY } },
@@ -250,6 +299,7 @@ export const CONDITIONS = {
   expiresWithin: { number: 4, since: 2, fields: { key: KEY, ttl: NATURAL } },
   /** The key exists and does not expire in less than `ttl`. */
   outlasts: { number: 5, since: 2, fields: { key: KEY, ttl: NATURAL } },
+  revision: { number: 6, since: 6, fields: { key: KEY, revision: NATURAL } },
 } as const satisfies Requests;
 
 const OPERATION = oneOf(OPERATIONS);
@@ -273,7 +323,13 @@ export const BATCHED = {
   dequeue: { number: 17, since: 4, fields: { key: KEY, value: KEY } },
 } as const satisfies Requests;
 
-const WATCHED = { unchanged: { number: 1, fields: { key: KEY, since: NATURAL } } } as const;
+const WATCHED = {
+  unchanged: { number: 1, since: 2, fields: { key: KEY, since: NATURAL } },
+  /** The key exists, and `revisionOf` would still reply with these numbers. */
+  untouched: { number: 2, since: 6, fields: { key: KEY, ...OPERATION_REPLIES.stamp.fields } },
+} as const satisfies Requests;
+
+const RANGE = { from: KEY, to: KEY, limit: COUNT, keysOnly: BOOLEAN } as const;
 
 const USER_REQUESTS = {
   ...BATCHED,
@@ -281,14 +337,18 @@ const USER_REQUESTS = {
    * Returns the entries with `from ≤ key < to` in byte order; an empty `to` means no upper bound. The store may return
    * fewer than `limit` and set `more`. With `keysOnly`, values are left empty.
    */
-  range: {
-    number: 7,
-    since: 1,
-    fields: { from: KEY, to: KEY, limit: COUNT, keysOnly: BOOLEAN },
-    reads: true,
-  },
+  range: { number: 7, since: 1, fields: RANGE, reads: true },
+  /** Like `range`, with the revision of each key. */
+  readRange: { number: 24, since: 6, fields: RANGE, reads: true },
   /** The changes after a revision, of keys that begin with `prefix`. */
   changes: { number: 14, since: 2, fields: { prefix: KEY, since: NATURAL }, reads: true },
+  /** Like `changes`, grouped by commit. With `isKey`, only the key that equals `prefix` matches. */
+  commits: {
+    number: 25,
+    since: 6,
+    fields: { prefix: KEY, isKey: BOOLEAN, since: NATURAL },
+    reads: true,
+  },
   /** Executes the requests in one step, each independently of the others, unless a watched key has changed. */
   batch: {
     number: 15,
@@ -314,19 +374,23 @@ export const REQUESTS = {
 export type BatchedRequest = OutgoingMessage<typeof BATCHED>;
 export type UserRequest = OutgoingMessage<typeof USER_REQUESTS>;
 /**
- * An operation on one key: an object with `type`, `key` and the fields of its type.
+ * An operation: an object with `type`, the fields of its type, and `key` unless it has a `prefix`.
  * See the example of {@link StoreClient.transaction}.
  *
  * | type | fields | effect and result |
  * | --- | --- | --- |
  * | `get` | | returns the value, or `undefined` |
+ * | `read` | | returns `{ value, revision }`, or `undefined` |
+ * | `revisionOf` | | returns the key's revision, or `undefined` |
  * | `set` | `value` | sets the key, and removes its time to live |
  * | `replace` | `value` | sets the key, and keeps its time to live |
  * | `delete` | | deletes the key, and returns whether it existed |
+ * | `deletePrefix` | `prefix` | deletes all keys with the prefix, and returns their number |
  * | `length` | | returns the value's length in bytes, or `undefined` |
  * | `append` | `value` | appends to the value, and returns the resulting length |
  * | `add` | `amount` | adds a bigint to a signed 64-bit decimal value (0 if missing), and returns the sum |
  * | `expire` | `ttl` | sets the time to live in milliseconds, and returns whether the key exists |
+ * | `expireAt` | `ttl`, `deadline` | like `expire`, but at the latest when the leader's `Date.now()` passes `deadline` |
  * | `persist` | | removes the time to live, and returns whether there was one |
  * | `ttl` | | returns the remaining time to live, `Infinity` without one, or `undefined` without the key |
  */
@@ -340,6 +404,7 @@ export type StoreOperation = OutgoingMessage<typeof OPERATIONS>;
  * | `is` | `value` | has this value |
  * | `exists` | | exists |
  * | `missing` | | does not exist |
+ * | `revision` | `revision` | exists, and has this revision |
  * | `expiresWithin` | `ttl` | expires in less than `ttl` milliseconds |
  * | `outlasts` | `ttl` | exists, and does not expire in less than `ttl` milliseconds |
  */
@@ -372,7 +437,10 @@ export function versionOf(request: StoreRequest): number {
     version = Math.max(version, since);
   };
   if (request.type === 'as') raise(versionOf(request.request));
-  if (request.type === 'batch') for (const each of request.requests) raise(versionOf(each));
+  if (request.type === 'batch') {
+    for (const { type } of request.watched) raise(WATCHED[type].since);
+    for (const each of request.requests) raise(versionOf(each));
+  }
   if (request.type !== 'transaction') return version;
   for (const { type } of request.conditions) raise(CONDITIONS[type].since);
   for (const { type } of request.operations) raise(OPERATIONS[type].since);

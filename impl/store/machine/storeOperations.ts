@@ -7,55 +7,89 @@ import { MAX_TTL } from '../../../spec/apps/storeMessages.ts';
 import type { KeyValuePair } from '../../apps/entryMap.ts';
 import { type ByteString, bytesOf, isSameValue, type StoredValue } from '../../apps/fields.ts';
 import type { IncomingMessage } from '../../apps/messages.ts';
+import type { Stamp } from '../../apps/stamps.ts';
 import {
+  countIn,
+  type DeletedPrefix,
+  type Expiry,
   INVALID,
-  type KeyChange,
   type Keyspace,
   NOT_FOUND,
   type Reply,
   STORED,
+  UncommittedChanges,
 } from './keyspace.ts';
 import {
   type CONDITIONS,
   isFailure,
+  isReadOnly,
   type OPERATIONS,
   type REQUESTS,
   type SentReply,
   sizeOfEntry,
   sizeOfReply,
 } from './storeMessages.ts';
-import type { StoredTimer } from './storeTime.ts';
 
 type Operation = IncomingMessage<typeof OPERATIONS>;
 type Request = IncomingMessage<typeof REQUESTS>;
 
-/** A key's value and timer before an operation of a transaction. */
-type UndoEntry = readonly [
-  key: ByteString,
-  value: StoredValue | undefined,
-  timer: StoredTimer | undefined,
-];
+/** The state of a key before an operation of a transaction. */
+interface SavedKey {
+  readonly key: ByteString;
+  readonly value: StoredValue | undefined;
+  readonly stamp: Stamp | undefined;
+  readonly expiry: Expiry | undefined;
+}
+
+type UndoEntry = SavedKey | DeletedPrefix;
+
+/** In a transaction, it adds what it changes to `undoLog`. */
+export function execute(keyspace: Keyspace, operation: Operation, undoLog?: UndoEntry[]): Reply {
+  keyspace.operationsExecuted++;
+  if (operation.type === 'deletePrefix') {
+    const deleted = keyspace.deletePrefix(operation.prefix);
+    undoLog?.push(deleted);
+    return lengthReply(countIn(deleted.pages));
+  }
+  const { key, type } = operation;
+  // Reading a value copies it, so that is skipped where nothing needs it.
+  const isUnused = type === 'revisionOf' || (type === 'set' && undoLog === undefined);
+  const value = isUnused ? undefined : keyspace.entries.get(key);
+  if (undoLog !== undefined && !isReadOnly(operation))
+    undoLog.push({
+      key,
+      value,
+      stamp: keyspace.entries.stampOf(key),
+      expiry: keyspace.expiryOf(key),
+    });
+  return executeOnKey(keyspace, operation, value);
+}
 
 /** `current` is the value of the operation's key, if any. `ttl` replies −1 for a key without a timer. */
-export function execute(
+function executeOnKey(
   keyspace: Keyspace,
-  operation: Operation,
+  operation: Exclude<Operation, { readonly type: 'deletePrefix' }>,
   current: StoredValue | undefined,
 ): Reply {
   const { key } = operation;
-  keyspace.operationsExecuted++;
   if (key.length > keyspace.limits.keyBytes) return INVALID;
   switch (operation.type) {
     case 'get':
       return current === undefined ? NOT_FOUND : { type: 'found', value: current };
+    case 'read':
+      if (current === undefined) return NOT_FOUND;
+      return { type: 'entry', value: current, revision: revisionOf(keyspace, key) };
+    case 'revisionOf': {
+      const stamp = keyspace.stampOf(key);
+      return stamp === undefined ? NOT_FOUND : { type: 'stamp', ...stamp };
+    }
     case 'set':
       return keyspace.overwrite(key, operation.value);
     case 'replace':
       return keyspace.write(key, operation.value, STORED);
     case 'delete':
       if (current === undefined) return { type: 'notDeleted' };
-      keyspace.delete(key);
-      keyspace.recordChange(key, undefined);
+      keyspace.delete(key, 'deleted');
       return { type: 'deleted' };
     case 'length':
       return current === undefined ? NOT_FOUND : lengthReply(current.length);
@@ -72,14 +106,23 @@ export function execute(
       return keyspace.write(key, `${sum}`, { type: 'number', number: sum });
     }
     case 'expire':
+    case 'expireAt': {
       if (operation.ttl < 1 || operation.ttl > MAX_TTL) return INVALID;
-      return current === undefined ? NOT_FOUND : keyspace.expire(key, operation.ttl);
+      const deadline = operation.type === 'expireAt' ? operation.deadline : undefined;
+      return current === undefined
+        ? NOT_FOUND
+        : keyspace.expire(key, current, operation.ttl, deadline);
+    }
     case 'persist':
-      return { type: keyspace.persist(key) === undefined ? 'notDeleted' : 'deleted' };
+      return { type: keyspace.persist(key, current) ? 'deleted' : 'notDeleted' };
     case 'ttl':
       return current === undefined ? NOT_FOUND : lengthReply(keyspace.time.left(key) ?? -1);
   }
 }
+
+/** The key must exist. */
+const revisionOf = (keyspace: Keyspace, key: ByteString): number =>
+  keyspace.stampOf(key)?.revision as number;
 
 /** Aborts if an operation fails or the replies exceed their limit. A first reply alone may exceed it. */
 export function transact(
@@ -89,14 +132,11 @@ export function transact(
   const holds = conditions.every((condition) => isTrue(keyspace, condition));
   const replies: Reply[] = [];
   const undoLog: UndoEntry[] = [];
-  const changed: KeyChange[] = [];
   const { timersSet } = keyspace.time;
   let bytes = 0;
-  keyspace.uncommitted = changed;
+  keyspace.uncommitted = new UncommittedChanges();
   for (const operation of holds ? operations : otherwise) {
-    const current = keyspace.entries.get(operation.key);
-    undoLog.push([operation.key, current, keyspace.time.get(operation.key)]);
-    let reply = execute(keyspace, operation, current);
+    let reply = execute(keyspace, operation, undoLog);
     bytes += sizeOfReply(reply);
     if (bytes > keyspace.limits.repliesBytes && replies.length > 0) reply = INVALID;
     if (isFailure(reply.type)) {
@@ -107,12 +147,13 @@ export function transact(
     }
     replies.push(reply);
   }
-  keyspace.uncommitted = undefined;
-  for (const [key, value] of changed) keyspace.recordChange(key, value);
+  keyspace.commitTransaction();
   return { type: 'committed', holds, replies };
 }
 
 function isTrue(keyspace: Keyspace, condition: IncomingMessage<typeof CONDITIONS>): boolean {
+  if (condition.type === 'revision')
+    return keyspace.stampOf(condition.key)?.revision === condition.revision;
   const current = keyspace.entries.get(condition.key);
   if (condition.type === 'is') return isSameValue(current, condition.value);
   if (!('ttl' in condition)) return (current !== undefined) === (condition.type === 'exists');
@@ -122,17 +163,31 @@ function isTrue(keyspace: Keyspace, condition: IncomingMessage<typeof CONDITIONS
 
 /** Restores previous values and timers in reverse order. They fit in the budget, because they did before. */
 function undo(keyspace: Keyspace, undoLog: readonly UndoEntry[]): void {
-  for (const [key, value, timer] of undoLog.toReversed()) {
-    keyspace.persist(key);
-    if (value === undefined) keyspace.delete(key);
-    else keyspace.put(key, value, STORED);
-    keyspace.restoreTimer(key, timer);
+  const { entries } = keyspace;
+  for (const saved of undoLog.toReversed()) {
+    if ('pages' in saved) {
+      undoPrefix(keyspace, saved);
+      continue;
+    }
+    const { key, value, stamp, expiry } = saved;
+    keyspace.setExpiry(key, undefined);
+    if (value === undefined) entries.delete(key);
+    else entries.put(key, value, stamp);
+    keyspace.setExpiry(key, expiry);
   }
+}
+
+function undoPrefix(keyspace: Keyspace, { pages, expiries }: DeletedPrefix): void {
+  for (const page of pages) {
+    for (let index = 0; index < page.count; index++)
+      keyspace.entries.put(page.keyAt(index), page.valueAt(index), page.stampAt(index));
+  }
+  for (const [key, expiry] of expiries) keyspace.setExpiry(key, expiry);
 }
 
 export function range(
   keyspace: Keyspace,
-  { from, to, limit, keysOnly }: Request & { type: 'range' },
+  { type, from, to, limit, keysOnly }: Request & { type: 'range' | 'readRange' },
 ): SentReply {
   const { rangeEntries, rangeBytes } = keyspace.limits;
   const entries: KeyValuePair[] = [];
@@ -150,7 +205,10 @@ export function range(
     entries.push(entry);
     bytes += size;
   }
-  return { type: 'entries', more, entries };
+  if (type === 'range') return { type: 'entries', more, entries };
+  const withRevision = ([key, value]: KeyValuePair) =>
+    ({ type: 'entry', key, value, revision: revisionOf(keyspace, key) }) as const;
+  return { type: 'readEntries', more, entries: entries.map(withRevision) };
 }
 
 /** Concatenates into a flat string. A rope of many parts would use far more memory than its length. */

@@ -4,8 +4,10 @@
  * A snapshot has a recent value twice: in its key's entry, and later in the change that set it. A transfer sends it once;
  * see `impl/framework/repeats.ts`.
  */
+
 import { RECORD_MARK } from '../../../spec/apps/storeMessages.ts';
 import { type ByteString, bufferOf, LENGTH_BYTES, readInt32 } from '../../apps/fields.ts';
+import { isStampAt, NUMBER_BYTES } from '../../apps/stamps.ts';
 import { Knob } from '../../framework/probes.ts';
 import { MIN_REPEAT_BYTES, type Repeat, type RepeatFinder } from '../../framework/repeats.ts';
 import { keyFieldOfSet } from './changeQueue.ts';
@@ -33,6 +35,10 @@ function* valuesIn(chunk: Uint8Array): Generator<FoundValue> {
   const bytes = bufferOf(chunk);
   const minBytes = MIN_VALUE_BYTES.value;
   for (let start = 0, end = 0; start < bytes.length; start = end) {
+    if (isStampAt(bytes, start)) {
+      end = start + NUMBER_BYTES;
+      continue;
+    }
     const isEntry = readInt32(bytes, start) !== RECORD_MARK;
     end = fieldEnd(bytes, isEntry ? fieldEnd(bytes, start) : start + LENGTH_BYTES);
     if (end - start < minBytes) continue;

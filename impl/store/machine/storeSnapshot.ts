@@ -14,7 +14,7 @@ import {
 } from '../../../spec/apps/storeMessages.ts';
 import { chunksChecksum, extendChecksum } from '../../apps/checksum.ts';
 import type { Scratch } from '../../framework/durable.ts';
-import { decodeChange } from './changeQueue.ts';
+import { decodeChangeRecord } from './changeQueue.ts';
 import { type Keyspace, timerBytes } from './keyspace.ts';
 import type { StoreChanges } from './storeChanges.ts';
 import { waiterBytes } from './storeQueues.ts';
@@ -22,7 +22,7 @@ import type { StoreUsers } from './storeUsers.ts';
 
 /** The state of a store other than its keyspace. */
 interface SavedStore {
-  version: number;
+  readonly version: number;
   bumpedFor: string;
   readonly users: StoreUsers;
   readonly changes: StoreChanges;
@@ -34,15 +34,17 @@ const TIMERS_PER_STEP = 100;
 export function serialize(store: SavedStore, keyspace: Keyspace): Uint8Array {
   const entries = keyspace.entries.serialize();
   if (store.version === 1) return entries;
-  const timers = [...iterable(keyspace.time.snapshot())].sort((a, b) => (a.key < b.key ? -1 : 1));
+  const timers = timerRecords(keyspace).flatMap((records) =>
+    [...records].sort((a, b) => (a.key < b.key ? -1 : 1)),
+  );
   return Buffer.concat([entries, ...recordChunks(store, keyspace, timers)]);
 }
 
 export function snapshot(store: SavedStore, keyspace: Keyspace): Iterator<Uint8Array> {
   const entries = keyspace.entries.snapshot();
   if (store.version === 1) return entries;
-  const timers = keyspace.time.snapshot();
-  const records = recordChunks(store, keyspace, iterable(timers));
+  const timers = timerRecords(keyspace);
+  const records = recordChunks(store, keyspace, concatenate(timers));
   return {
     next(scratch: Scratch) {
       const entry = entries.next(scratch);
@@ -50,7 +52,7 @@ export function snapshot(store: SavedStore, keyspace: Keyspace): Iterator<Uint8A
     },
     return() {
       entries.return?.();
-      timers.return?.();
+      for (const records of timers) records.return?.();
       return { done: true, value: undefined };
     },
   };
@@ -59,15 +61,23 @@ export function snapshot(store: SavedStore, keyspace: Keyspace): Iterator<Uint8A
 /** The order of timers in a snapshot depends on the replica's past, so their checksums are added up. */
 export function* checksumInSteps(store: SavedStore, keyspace: Keyspace): Generator<void, number> {
   const entries = keyspace.entries.snapshot();
-  const timers = keyspace.time.snapshot();
+  const timers = timerRecords(keyspace);
   const records = recordChunks(store, keyspace, []);
   let checksum = extendChecksum(yield* chunksChecksum(entries), yield* chunksChecksum(records));
   let count = 0;
-  for (const timer of iterable(timers)) {
+  for (const timer of concatenate(timers)) {
     checksum = (checksum + crc32(markedRecord(timer))) >>> 0;
     if (++count % TIMERS_PER_STEP === 0) yield;
   }
   return checksum;
+}
+
+/** Opens snapshots of the timers and of the deadlines. The caller must exhaust each, or call `return`. */
+function timerRecords({ time }: Keyspace) {
+  const deadlines = Iterator.from(time.deadlines.snapshot()).map(
+    (timer) => ({ ...timer, type: 'deadline' }) as StoreRecord & { readonly type: 'deadline' },
+  );
+  return [Iterator.from(time.snapshot()), deadlines];
 }
 
 /** Returns the records of the current state with the given timers, encoded lazily. */
@@ -78,7 +88,7 @@ function recordChunks(
 ): Generator<Uint8Array> {
   const { version, bumpedFor } = store;
   const { enrolled } = store.users;
-  const { now, timersSet } = keyspace.time;
+  const { now, timersSet, wall } = keyspace.time;
   const { forgotten: revision } = store.changes;
   const records = concatenate<StoreRecord | Uint8Array>([
     [{ type: 'head', version, now, timersSet, revision, enrolled }],
@@ -86,6 +96,7 @@ function recordChunks(
     store.changes.snapshot(),
     store.users.list().map((user) => ({ type: 'user', user })),
     bumpedFor === '' ? [] : [{ type: 'bumped', backup: bumpedFor }],
+    keyspace.hasRevisions ? [{ type: 'bases', revision: keyspace.baseRevision, wall }] : [],
     keyspace.queues.snapshot(),
   ]);
   return toChunks(records, keyspace.entries.chunkBytes);
@@ -108,13 +119,18 @@ export class SnapshotLoader {
 
   *load(chunks: Iterable<Uint8Array>): Generator<void, void> {
     const store = this.#store;
-    yield* this.#keyspace.entries.restore(chunks, undefined, (bytes) => {
-      if (store.version > 1 && store.changes.keepEncodedSet(bytes)) return 0;
-      const change = decodeChange(bytes);
-      if (change !== undefined) return this.#restoreRecord({ type: 'change', change });
-      const record = decodeRecord(bytes.toString('latin1'), store.version);
+    const { entries } = this.#keyspace;
+    yield* entries.restore(chunks, undefined, (bytes) => {
+      const { version } = store;
+      if (version > 1 && store.changes.keepEncodedSet(bytes, version)) return 0;
+      const record =
+        decodeChangeRecord(bytes, version) ?? decodeRecord(bytes.toString('latin1'), version);
       return record && this.#restoreRecord(record);
     });
+    if (entries.hasStamps && !this.#keyspace.hasRevisions)
+      throw new RangeError(
+        `invalid store state: version ${store.version} has no revisions of keys`,
+      );
   }
 
   /** Returns the bytes to charge for the record, or `undefined` if it is invalid at this position. */
@@ -127,15 +143,16 @@ export class SnapshotLoader {
     switch (record.type) {
       case 'head':
         if (record.version < 2 || record.version > LATEST_VERSION) return undefined;
-        store.version = record.version;
+        this.#keyspace.version = record.version;
         time.now = record.now;
         time.timersSet = record.timersSet;
         changes.startAt(record.revision);
         store.users.enrolled = record.enrolled;
         return 0;
       case 'change':
+      case 'laterChange':
         if (record.change.revision !== changes.revision + 1) return undefined;
-        changes.keep(record.change);
+        changes.keep(record.change, record.type === 'laterChange');
         return 0;
       case 'user':
         return store.users.manage({ type: 'addUser', user: record.user }).type === 'stored'
@@ -144,6 +161,17 @@ export class SnapshotLoader {
       case 'bumped':
         store.bumpedFor = record.backup;
         return 0;
+      case 'bases':
+        this.#keyspace.baseRevision = record.revision;
+        time.wall = record.wall;
+        return 0;
+      case 'deadline': {
+        const { key, deadline } = record;
+        if (entries.isOverBudget) return timerBytes(key);
+        if (time.get(key) === undefined || time.deadlineOf(key) !== undefined) return undefined;
+        time.deadlines.set(key, deadline);
+        return timerBytes(key);
+      }
       case 'waiter':
         return this.#restoreWaiter(record);
       default: {
@@ -181,10 +209,6 @@ export class SnapshotLoader {
     return waiterBytes(waiter);
   }
 }
-
-const iterable = <Item>(items: Iterator<Item>): Iterable<Item> => ({
-  [Symbol.iterator]: () => items,
-});
 
 /** Encodes records. Those that already are a chunk are passed on. */
 function* toChunks(

@@ -93,11 +93,22 @@ export class StoreTime extends TimerTable {
   timersSet = 0;
   /** The timers of the waiters for locks. */
   readonly waiters = new TimerTable();
+  /** For some keys with a timer, the time by the leader's wall clock at which they expire at the latest. */
+  readonly deadlines = new TimerTable();
+  /** The leader's wall clock at the last `wallTick`. */
+  wall = 0;
 
   /** Returns a key's remaining time to live, if it has one. */
   left(key: ByteString): number | undefined {
     const timer = this.get(key);
-    return typeof timer === 'number' ? Math.max(0, timer - this.now) : timer?.ttl;
+    if (timer === undefined) return undefined;
+    const byTimer = typeof timer === 'number' ? timer - this.now : timer.ttl;
+    const byDeadline = (this.deadlineOf(key) ?? Number.POSITIVE_INFINITY) - this.wall;
+    return Math.max(0, Math.min(byTimer, byDeadline));
+  }
+
+  deadlineOf(key: ByteString): number | undefined {
+    return this.deadlines.get(key) as number | undefined;
   }
 
   /** Creates a timer that has not started yet. */
@@ -106,17 +117,20 @@ export class StoreTime extends TimerTable {
   }
 
   /** Applies a tick. Returns false if it is stale or invalid. */
-  tick({ from, to, seen }: Tick): boolean {
+  tick(tick: Tick): boolean {
+    const { from, to, seen } = tick;
     if (from !== this.now || to <= from || to > MAX_TIME || seen > this.timersSet) return false;
     this.now = to;
+    if (tick.type === 'wallTick') this.wall = tick.wall;
     this.start(to, seen);
     this.waiters.start(to, seen);
     return true;
   }
 
-  /** The expired key with the earliest deadline, if any. */
-  get due(): ByteString | undefined {
-    return this.dueAt(this.now);
+  /** The next key that expires after a tick, if any: first by its deadline, and then by its timer. */
+  dueAfter(tick: Tick): ByteString | undefined {
+    const overdue = tick.type === 'wallTick' ? this.deadlines.dueAt(tick.wall) : undefined;
+    return overdue ?? this.dueAt(this.now);
   }
 }
 

@@ -118,17 +118,25 @@ function permits(rights: readonly Right[], request: UserRequest): boolean {
     case 'length':
     case 'ttl':
     case 'turn':
+    case 'read':
+    case 'revisionOf':
       return isReadable(rightFor(rights, request.key));
     case 'range':
-      return isRangeReadable(rights, request.from, request.to || END);
+    case 'readRange':
+      return holdsInRange(isReadable, rights, request.from, request.to || END);
     case 'changes':
-      return isRangeReadable(rights, request.prefix, endOfPrefix(request.prefix));
+    case 'commits':
+      if (request.type === 'commits' && request.isKey)
+        return isReadable(rightFor(rights, request.prefix));
+      return holdsInRange(isReadable, rights, request.prefix, endOfPrefix(request.prefix));
+    case 'deletePrefix':
+      return holdsInRange(isWritable, rights, request.prefix, endOfPrefix(request.prefix));
     case 'batch':
       return permitsAll(rights, request.watched, request.requests);
     case 'transaction':
       return permitsAll(rights, request.conditions, request.operations.concat(request.otherwise));
     default:
-      return rightFor(rights, request.key)?.type === 'write';
+      return isWritable(rightFor(rights, request.key));
   }
 }
 
@@ -153,12 +161,19 @@ function rightFor(rights: readonly Right[], key: ByteString): Right | undefined 
 const isReadable = (right: Right | undefined): right is Right =>
   right !== undefined && right.type !== 'none';
 
+const isWritable = (right: Right | undefined): right is Right => right?.type === 'write';
+
 /** Walks through the range. One right applies until its prefix ends or another prefix begins. */
-function isRangeReadable(rights: readonly Right[], from: ByteString, to: string): boolean {
+function holdsInRange(
+  isGranted: typeof isReadable,
+  rights: readonly Right[],
+  from: ByteString,
+  to: string,
+): boolean {
   let key = from;
   do {
     const right = rightFor(rights, key);
-    if (!isReadable(right)) return false;
+    if (!isGranted(right)) return false;
     let next = endOfPrefix(right.prefix);
     for (const { prefix } of rights) if (key < prefix && prefix < next) next = prefix;
     key = next;
@@ -170,7 +185,7 @@ function isRangeReadable(rights: readonly Right[], from: ByteString, to: string)
 const END = '\u0100';
 
 /** The first key after those that begin with `prefix`. */
-function endOfPrefix(prefix: ByteString): string {
+export function endOfPrefix(prefix: ByteString): string {
   for (let index = prefix.length - 1; index >= 0; index--) {
     const byte = prefix.charCodeAt(index);
     if (byte < 0xff) return prefix.slice(0, index) + String.fromCharCode(byte + 1);

@@ -37,7 +37,7 @@ export function lockCallOf(request: StoreRequest, reply?: StoreReply): LockCall 
   const { watched, requests } = request;
   const [watch, ...rest] = watched;
   if (watch === undefined) return parseAttemptOrRenewal(requests, reply?.replies);
-  if (rest.length > 0 || requests.length > 0) return undefined;
+  if (watch.type !== 'unchanged' || rest.length > 0 || requests.length > 0) return undefined;
   return { type: 'isHeld', key: watch.key, holds: reply?.holds, token: watch.since };
 }
 

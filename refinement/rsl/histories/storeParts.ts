@@ -11,9 +11,9 @@ import {
   encodeRequest,
   isFailure,
   isValidReply,
+  type KeyOperation,
   OPERATIONS,
   type OperationReply,
-  type StoreOperation,
   type StoreReply,
   type StoreRequest,
   type UserRequest,
@@ -67,19 +67,22 @@ export function callsOfEach(
 }
 
 /** False for `enqueue` and `dequeue`, although they have a key: `storeHandovers.ts` models their effect. */
-const isOperation = (request: UserRequest): request is StoreOperation => request.type in OPERATIONS;
+const isOperation = (request: UserRequest): request is KeyOperation =>
+  request.type in OPERATIONS && 'key' in request;
 
 /** The keys that a part accesses. For a range, this is its start key, whether or not that exists. */
 export function keysOf({ request }: CallPart): readonly Bytes[] {
   if (request.type === 'range') return [request.from];
   if (request.type !== 'transaction') return isOperation(request) ? [request.key] : [];
   const { conditions, operations, otherwise } = request;
-  const keys = [...conditions, ...operations, ...otherwise].map(({ key }) => key);
+  const keys = [...conditions, ...[...operations, ...otherwise].filter(isOperation)].map(
+    ({ key }) => key,
+  );
   // An empty transaction needs a partition too, or its reply would go unchecked.
   return keys.length > 0 ? keys : [''];
 }
 
-type ExecutedOperation = readonly [operation: StoreOperation, reply: OperationReply | undefined];
+type ExecutedOperation = readonly [operation: KeyOperation, reply: OperationReply | undefined];
 
 /** The operations that were executed. Without a reply, those that may have been. */
 export function operationsOf({ request, reply }: CallPart): readonly ExecutedOperation[] {
@@ -87,9 +90,12 @@ export function operationsOf({ request, reply }: CallPart): readonly ExecutedOpe
   if (request.type !== 'transaction')
     return isOperation(request) ? [[request, reply as OperationReply | undefined]] : [];
   const { operations, otherwise } = request;
-  if (reply === undefined) return [...operations, ...otherwise].map((each) => [each, undefined]);
+  if (reply === undefined)
+    return [...operations, ...otherwise].filter(isOperation).map((each) => [each, undefined]);
   if (reply.type !== 'committed') return [];
-  return (reply.holds ? operations : otherwise).map((each, index) => [each, reply.replies[index]]);
+  return (reply.holds ? operations : otherwise).flatMap((each, index) =>
+    isOperation(each) ? [[each, reply.replies[index]] as const] : [],
+  );
 }
 
 export const hasNoEffect = (part: CallPart): boolean =>

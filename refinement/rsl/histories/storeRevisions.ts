@@ -12,12 +12,13 @@
  *
  * The checks are necessary conditions, and need no search. They are strongest if each value is written once.
  */
-import { DEFAULT_LIMITS } from '../../../spec/apps/store.ts';
+
 import type {
   ChangeMessage,
+  KeyOperation,
   OperationReply,
-  StoreOperation,
 } from '../../../spec/apps/storeMessages.ts';
+import { DEFAULT_LIMITS } from '../../../spec/apps/storeState.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import { firstIndex } from '../../framework/firstIndex.ts';
 import type { CallConflict, TimedCall } from '../../framework/linearizability.ts';
@@ -91,7 +92,8 @@ export class RevisionChecker {
       // The reported revision includes the writes so far in this call, so subtract them to get the one before it.
       if (reply?.type === 'status') before = reply.revision - writes.length;
       if (request.type === 'batch')
-        for (const { key, since } of request.watched) this.#unchanged.push({ call, key, since });
+        for (const each of request.watched)
+          if (each.type === 'unchanged') this.#unchanged.push({ call, ...each });
       if (request.type === 'changes' && reply?.type === 'changed') {
         const { prefix, since } = request;
         const revisions = reply.changes.map(({ revision }) => revision);
@@ -335,7 +337,7 @@ const effectIn = (change: ChangeMessage, valueBytes: number): Effect =>
     : `${change.type} ${change.key}`;
 
 function effectOf(
-  operation: StoreOperation,
+  operation: KeyOperation,
   reply: OperationReply | undefined,
   valueBytes: number,
 ): Effect | undefined {
