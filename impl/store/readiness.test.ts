@@ -14,6 +14,7 @@ function follower({
   leads = false,
   isEmpty = true,
   isBusy = false,
+  isImminent = () => false,
 }) {
   const network = {
     servers: { reached: new Set(['peer', 'removed']) },
@@ -29,7 +30,13 @@ function follower({
     retry: { isAlive: (index) => isAlive || index !== 1 },
   };
   const requests = { isBusy, send: vi.fn() };
-  const readiness = new Readiness(network, requests, { isDone: () => isDone }, () => replica);
+  const readiness = new Readiness(
+    network,
+    requests,
+    { isDone: () => isDone },
+    () => replica,
+    isImminent,
+  );
   readiness.check();
   return { readiness, replica, network, requests };
 }
@@ -82,4 +89,18 @@ test('a server does not serve before its replica starts', () => {
   const readiness = new Readiness({ clients: { deferNew() {} } }, {}, {}, () => undefined);
   readiness.check();
   expect([readiness.isServing, readiness.isCurrent]).toEqual([false, false]);
+});
+
+test.for([
+  [50, 50],
+  [Number.POSITIVE_INFINITY, 1_000],
+])('for an upgrade that takes %d ms, clients wait %d ms', ([upgradeMs, waitMs]) => {
+  const doneAt = performance.now() + upgradeMs;
+  const { readiness } = follower({ isImminent: () => performance.now() < doneAt });
+  const isServingAfter = (ms) => {
+    vi.advanceTimersByTime(ms);
+    readiness.check();
+    return readiness.isServing;
+  };
+  expect([isServingAfter(waitMs - 1), isServingAfter(1)]).toEqual([false, true]);
 });

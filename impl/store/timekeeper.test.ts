@@ -24,8 +24,9 @@ function server(time = new StoreTime()) {
       state.ticks++;
       setTimeout(() => {
         const isApplied = time.tick(tick);
-        if (time.due !== undefined) state.expiredAt = performance.now();
-        if (time.due !== undefined) time.set(time.due, undefined);
+        const due = time.dueAfter(tick);
+        if (due !== undefined) state.expiredAt = performance.now();
+        if (due !== undefined) time.set(due, undefined);
         requests.isBusy = false;
         done(isApplied);
       }, 1);

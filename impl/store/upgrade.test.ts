@@ -25,9 +25,9 @@ function server({ leads = true, isBusy = false, canWrite = true, version = 1, is
   return { upgrade, transport, store, print, requireRequests, sent: requests.submit.mock.calls };
 }
 
-test('a new store has the latest version, which the last release knows', () => {
+test('every server requires the version that the last release has', () => {
   const last = readReleases().findLast(({ commit }) => commit !== undefined);
-  expect([MIN_VERSION, MIN_VERSION]).toEqual([LATEST_VERSION, last.formats.requests]);
+  expect(MIN_VERSION).toBe(last.formats.requests);
 });
 
 test('a server requires the version in its first hello', () => {
@@ -47,12 +47,26 @@ test.for([
   store.version = MIN_VERSION;
   done();
   upgrade.check();
-  expect([sent.length, announcedBy(transport).executed, vi.getTimerCount()]).toEqual([
-    1,
-    MIN_VERSION,
-    0,
-  ]);
+  expect([sent.length, announcedBy(transport).executed]).toEqual([1, MIN_VERSION]);
   expect(print.mock.calls).toEqual(printed);
+});
+
+test('a leader raises the store to the latest version once its peer requires that too', () => {
+  const { upgrade, transport, store, sent } = server({ version: MIN_VERSION });
+  const [peer] = transport.servers.others;
+  const stateWith = (hello) => {
+    Object.assign(peer, { isReached: true, hello });
+    upgrade.check();
+    return [upgrade.isImminent, sent.length];
+  };
+  expect(stateWith({ knowsRequests: MIN_VERSION })).toEqual([false, 0]);
+  expect(stateWith({ knowsRequests: LATEST_VERSION })).toEqual([true, 0]);
+  expect(
+    stateWith({ knowsRequests: LATEST_VERSION, parameters: { requestsversion: LATEST_VERSION } }),
+  ).toEqual([true, 1]);
+  store.version = LATEST_VERSION;
+  upgrade.check();
+  expect([upgrade.isImminent, vi.getTimerCount()]).toEqual([false, 0]);
 });
 
 test.for([{ leads: false }, { isBusy: true }, { canWrite: false }])(

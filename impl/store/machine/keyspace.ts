@@ -58,6 +58,11 @@ export const timerBytes = (key: ByteString): number => ENTRY_BYTES + key.length;
 const expiryBytes = (key: ByteString, expiry: Expiry | undefined): number =>
   expiry === undefined ? 0 : timerBytes(key) * (expiry.deadline === undefined ? 1 : 2);
 
+interface Store {
+  readonly version: number;
+  readonly changes: StoreChanges;
+}
+
 export class Keyspace {
   readonly entries: EntryMap;
   readonly changes: StoreChanges;
@@ -66,22 +71,23 @@ export class Keyspace {
   readonly queues = new StoreQueues(this.time);
   /** The keys with waiters that the current request has deleted. */
   readonly freed = new Set<ByteString>();
-  version = 1;
   /** The revision of the keys without a stamp: that of the upgrade to a version with stamps. */
   baseRevision = 0;
   /** The revision before the current request. */
   committed = 0;
   uncommitted: UncommittedChanges | undefined;
   operationsExecuted = 0;
+  readonly #store: Store;
 
-  constructor(entries: EntryMap, changes: StoreChanges, limits: AllLimits) {
+  constructor(store: Store, entries: EntryMap, limits: AllLimits) {
+    this.#store = store;
     this.entries = entries;
-    this.changes = changes;
+    this.changes = store.changes;
     this.limits = limits;
   }
 
   get hasRevisions(): boolean {
-    return this.version >= REVISIONS_VERSION;
+    return this.#store.version >= REVISIONS_VERSION;
   }
 
   /** Returns a key's revision and the count of its timer changes, if it exists. */
@@ -197,7 +203,7 @@ export class Keyspace {
     if (uncommitted !== undefined) {
       uncommitted.items.push([key, effect]);
       uncommitted.count++;
-    } else if (this.version > 1)
+    } else if (this.#store.version > 1)
       changes.note(key, effect, this.hasRevisions && changes.revision > this.committed);
     else UNNUMBERED_WRITE.emit(key, typeof effect === 'string' ? undefined : effect.value);
   }

@@ -123,7 +123,7 @@ test.for([
 
 test.for([
   ['replies exceed', messages.encodeReply({ type: 'stored' }).length, {}],
-  ['work exceeds', 999, { eachWork: STEP_WORK }],
+  ['work exceeds', 999, { eachWork: STEP_WORK + 1 }],
 ])('an each stops only once its %s the limit', ([, maxReplyBytes, limits]) => {
   const requests = [...'abc'].map((key) => messages.encodeRequest(set(key)));
   const { execute } = storeAfter([], limits);

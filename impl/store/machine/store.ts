@@ -84,9 +84,10 @@ type Request = IncomingMessage<typeof REQUESTS>;
 type Watched = (Request & { type: 'batch' })['watched'][number];
 
 export class StoreStateMachine implements Service {
+  /** The server reads these fields to keep time, serve watchers and admit users. Only requests modify them. */
+  version = 1;
   /** The backup or import for which the revision was last raised, so that this happens only once. */
   bumpedFor = '';
-  /** The server reads these fields to keep time, serve watchers and admit users. Only requests modify them. */
   readonly users = new StoreUsers();
   readonly time: StoreTime;
   readonly queues: StoreQueues;
@@ -98,14 +99,10 @@ export class StoreStateMachine implements Service {
     const allLimits = { ...DEFAULT_LIMITS, ...limits };
     const entries = new EntryMap({ keysAs: 'latin1', chunkBytes, ...limits });
     this.changes = new StoreChanges(allLimits, chunkBytes);
-    this.#keyspace = new Keyspace(entries, this.changes, allLimits);
+    this.#keyspace = new Keyspace(this, entries, allLimits);
     this.time = this.#keyspace.time;
     this.queues = this.#keyspace.queues;
     this.#estimator = new ReplyEstimator(entries, this.changes, limits);
-  }
-
-  get version(): number {
-    return this.#keyspace.version;
   }
 
   get operationsExecuted(): number {
@@ -180,7 +177,7 @@ export class StoreStateMachine implements Service {
       if (request.version <= this.version || request.version > LATEST_VERSION) return INVALID;
       if (!keyspace.hasRevisions && request.version >= REVISIONS_VERSION)
         keyspace.baseRevision = this.changes.revision;
-      keyspace.version = request.version;
+      this.version = request.version;
       return STORED;
     }
     if (request.type === 'bumpRevision') {

@@ -7,6 +7,7 @@ import {
   LATEST_VERSION,
   MAX_TTL,
   markedRecord,
+  markedStamp,
   RECORD_MARK,
 } from '../../../spec/apps/storeMessages.ts';
 import { i32 } from '../../../spec/framework/bytes.ts';
@@ -24,6 +25,10 @@ const change = (type, revision) =>
   markedRecord({ type: 'change', change: { type, revision, key: 'a', value: 'v' } });
 const user = (name, key = name) =>
   markedRecord({ type: 'user', user: { type: 'user', name, key, password: '', rights: [] } });
+const laterChange = (type, revision) =>
+  markedRecord({ type: 'laterChange', change: { type, revision, key: 'a', value: 'v' } });
+const deadline = (key) => markedRecord({ type: 'deadline', key, deadline: 2e12 });
+const BASES = markedRecord({ type: 'bases', revision: 4, wall: 1e12 });
 const BUMPED = markedRecord({ type: 'bumped', backup: 'backup' });
 const WAITER = markedRecord({
   type: 'waiter',
@@ -38,11 +43,15 @@ const EVERY_KIND = [
   running('a'),
   starting('b', MAX_TTL),
   running('c'),
+  deadline('c'),
   change('set', 11),
   change('deleted', 12),
+  laterChange('set', 13),
+  laterChange('expired', 14),
   user('ann'),
   user('bob'),
   BUMPED,
+  BASES,
   WAITER,
 ];
 
@@ -53,6 +62,8 @@ test.for([
   ['no records', []],
   ['the first version with records', [head(2), change('set', 11), change('expired', 12)]],
   ['every kind of record', EVERY_KIND],
+  ['a revision', [markedStamp(2 ** 53 - 1), head(), BASES]],
+  ['timer changes', [markedStamp(0), markedStamp(3), head(), BASES]],
 ])('a snapshot with %s is loaded without loss', ([, records]) => {
   expect(specification.deserialize(stateWith(records))).toBeDefined();
   expect(toBytes(load(records).serialize())).toBe(stateWith(records));
@@ -73,6 +84,9 @@ test.for([
   ['two users with one key', [head(), user('ann'), user('bob', 'ann')]],
   ['a timer of a missing key', [head(), running('missing')]],
   ['two timers of one key', [head(), running('a'), starting('a', 9)]],
+  ['a deadline without a timer', [head(), deadline('a')]],
+  ['two deadlines of one key', [head(), running('a'), deadline('a'), deadline('a')]],
+  ['a commit in a version without commits', [head(5), change('set', 11), laterChange('set', 12)]],
   ['a time to live above the maximum', [head(), starting('a', MAX_TTL + 1)]],
 ])('a snapshot with %s is rejected', ([, records]) => {
   expect(specification.deserialize(stateWith(records))).toBeUndefined();
@@ -103,6 +117,37 @@ test('a waiter may have a value of the maximum length', () => {
 });
 
 test.for(['abc', 'cba', 'bca'])('timers loaded in the order %s are serialised by key', (keys) => {
-  const timers = (order) => [head(), ...[...order].map(running)];
+  const timers = (order) => [head(), ...[...order].map(running), BASES];
   expect(toBytes(load(timers(keys)).serialize())).toBe(stateWith(timers('abc')));
+});
+
+test.for([
+  ['in a version without revisions', [markedStamp(1), head(5)]],
+  ['after a record', [head(), markedStamp(1)]],
+  ['with three numbers', [markedStamp(1), markedStamp(1), markedStamp(1), head()]],
+  ['that spells out 0 timer changes', [markedStamp(1), markedStamp(0), head()]],
+  ['that is truncated', [markedStamp(1).slice(0, 6)]],
+])('a snapshot with a stamp %s is rejected', ([, records]) => {
+  expect(specification.deserialize(stateWith(records))).toBeUndefined();
+  expect(() => load(records)).toThrow('invalid store state');
+});
+
+test('stamps stay with their keys, in any order and wherever a chunk ends', () => {
+  const entry = (key, ...stamp) => [encodeEntry([key, 'v']), ...stamp.map(markedStamp)];
+  const items = [
+    entry('m', 1),
+    entry('n', 2, 5),
+    entry('a', 3),
+    entry('x'),
+    entry('y', 4, 6),
+    head(),
+    BASES,
+  ].flat();
+  const expected = specification.serialize(specification.deserialize(items.join('')));
+  for (const index of items.keys()) {
+    const chunks = [items.slice(0, index), items.slice(index)].map((part) =>
+      ofBytes(part.join('')),
+    );
+    expect(toBytes(StoreService.restore(chunks).serialize())).toBe(expected);
+  }
 });

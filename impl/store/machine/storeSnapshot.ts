@@ -22,7 +22,7 @@ import type { StoreUsers } from './storeUsers.ts';
 
 /** The state of a store other than its keyspace. */
 interface SavedStore {
-  readonly version: number;
+  version: number;
   bumpedFor: string;
   readonly users: StoreUsers;
   readonly changes: StoreChanges;
@@ -143,7 +143,7 @@ export class SnapshotLoader {
     switch (record.type) {
       case 'head':
         if (record.version < 2 || record.version > LATEST_VERSION) return undefined;
-        this.#keyspace.version = record.version;
+        store.version = record.version;
         time.now = record.now;
         time.timersSet = record.timersSet;
         changes.startAt(record.revision);

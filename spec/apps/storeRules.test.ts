@@ -294,3 +294,121 @@ describe('a user', () => {
     expect(request('users', { name: '' }).users).toEqual([]);
   });
 });
+
+describe('the revision of a key', () => {
+  const stamp = (request) => request('revisionOf', K);
+  const setIf = (request, revision) =>
+    request('transaction', {
+      conditions: [{ type: 'revision', ...K, revision }],
+      operations: [{ type: 'set', ...SET }],
+      otherwise: [],
+    }).holds;
+
+  test('is that of its last change, even if the value returns', () => {
+    const request = createStore({}, 6);
+    request('set', SET);
+    request('set', { key: 'other', value: '' });
+    expect(request('read', K)).toEqual({ type: 'entry', value: '1', revision: 1 });
+    request('delete', K);
+    expect([setIf(request, 1), setIf(request, 0)]).toEqual([false, false]);
+    request('set', SET);
+    expect([setIf(request, 1), setIf(request, 4), setIf(request, 4)]).toEqual([false, true, false]);
+  });
+
+  test('is that of the upgrade for older keys', () => {
+    const request = createStore({}, 5);
+    request('set', SET);
+    request('set', { key: 'other', value: '' });
+    expect(stamp(request).type).toBe('invalid');
+    request('upgrade', { version: 6 });
+    request('set', { key: 'other', value: '' });
+    expect([stamp(request).revision, setIf(request, 1), setIf(request, 2)]).toEqual([
+      2,
+      false,
+      true,
+    ]);
+  });
+
+  test('stays when its time to live is changed, which a batch can still notice', () => {
+    const request = createStore({}, 6);
+    const expire = { type: 'expire', ...K, ttl: 10 };
+    const operations = [{ type: 'set', ...SET }, expire];
+    request('transaction', { conditions: [], operations, otherwise: [] });
+    expect(stamp(request)).toMatchObject({ revision: 1, timerChanges: 0 });
+    request('persist', K);
+    const watched = [{ ...stamp(request), type: 'untouched', ...K }];
+    const isUntouched = () => request('batch', { watched, requests: [] }).holds;
+    request('persist', K);
+    expect(isUntouched()).toBe(true);
+    request('expire', expire);
+    request('persist', K);
+    expect([isUntouched(), stamp(request).revision]).toEqual([false, 1]);
+  });
+});
+
+describe('a commit', () => {
+  const set = (key) => ({ type: 'set', key, value: '' });
+  const commits = (request, since, selection = {}) => {
+    const reply = request('commits', { prefix: '', isKey: false, since, ...selection });
+    return (
+      reply.commits?.map(
+        ({ first, last, changes }) => `${first}-${last}: ${changes.map(({ key }) => key)}`,
+      ) ?? reply
+    );
+  };
+
+  test('has the changes of one request, and of the handovers that it causes', () => {
+    const request = createStore({}, 6);
+    request('batch', { watched: [], requests: [set('a'), set('ab')] });
+    request('enqueue', { key: 'a', value: 'waiter', ttl: 9 });
+    const requests = [{ type: 'deletePrefix', prefix: 'a' }, set('b')].map(encodeRequest);
+    request('each', { readOnly: false, maxReplyBytes: 99, requests });
+    expect(commits(request, 0)).toEqual(['1-2: a,ab', '3-5: a,ab,a', '6-6: b']);
+    expect(commits(request, 3, { prefix: 'a', isKey: true })).toEqual(['3-5: a']);
+  });
+
+  test('is unknown before the upgrade, and has no first revision once that is forgotten', () => {
+    const request = createStore({ changesBytes: 2 * ENTRY_BYTES + 2 }, 5);
+    request('set', SET);
+    request('upgrade', { version: 6 });
+    expect(commits(request, 0)).toEqual({ type: 'forgotten', revision: 1 });
+    request('batch', { watched: [], requests: [...'abc'].map(set) });
+    expect(commits(request, 2)).toEqual(['0-4: b,c']);
+  });
+});
+
+test('deleting a prefix needs the right to write all of it, and is undone with its transaction', () => {
+  const request = createStore({}, 6);
+  for (const key of ['a', 'ab', 'b']) request('set', { key, value: 'x' });
+  const deletion = { type: 'deletePrefix', prefix: 'a' };
+  const operations = [deletion, { type: 'add', key: 'b', amount: 1n }];
+  expect(request('transaction', { conditions: [], operations, otherwise: [] }).type).toBe(
+    'aborted',
+  );
+  expect([request('deletePrefix', deletion).number, request('status').keys]).toEqual([2n, 1]);
+  const rights = [
+    { type: 'write', prefix: 'a' },
+    { type: 'read', prefix: 'abc' },
+  ];
+  expect(
+    ['a', 'ab', 'ac', ''].map((prefix) => isAllowed({ rights }, { ...deletion, prefix })),
+  ).toEqual([false, false, true, false]);
+});
+
+test('a key with a deadline expires by the wall clock, however little time the store has counted', () => {
+  const request = createStore({}, 6);
+  request('set', SET);
+  request('expireAt', { ...K, ttl: 100, deadline: 1_100 });
+  const ttlAt = (to, wall) =>
+    request('wallTick', { from: to - 1, to, seen: 1, wall }) && request('ttl', K).number;
+  expect([ttlAt(1, 1_000), ttlAt(2, 1_090), ttlAt(3, 1_100), ttlAt(4, 1_101)]).toEqual([
+    100n,
+    10n,
+    0n,
+    undefined,
+  ]);
+  request('set', SET);
+  request('expireAt', { ...K, ttl: 100, deadline: 1_200 });
+  request('expire', { ...K, ttl: 50 });
+  expect(ttlAt(5, 9_999)).toBe(50n);
+});
