@@ -10,8 +10,8 @@
  */
 import type { Text } from '../../apps/messages.ts';
 import { Probe } from '../../framework/probes.ts';
-import type { StoreValue } from '../machine/storeMessages.ts';
-import type { StoreClient } from './storeClient.ts';
+import type { SubmitOptions } from '../../rsl/client/client.ts';
+import type { StoreEntry, StoreValue } from '../machine/storeMessages.ts';
 import { OperationFailedError, type StoreRequests, UNTIL_ANSWERED } from './storeRequests.ts';
 import {
   ChangesForgottenError,
@@ -36,8 +36,19 @@ export interface CacheUpdate {
   readonly changed: ReadonlyMap<KeyName, StoreValue | undefined>;
 }
 
+/** The methods of `StoreClient` that a cache uses. */
+interface StoreReader {
+  list(range: { prefix: Text; revisions: true }, options: SubmitOptions): AsyncIterable<StoreEntry>;
+  read(key: Text, options: SubmitOptions): Promise<StoreValue | undefined>;
+  revision(options?: SubmitOptions): Promise<number>;
+  transaction(
+    reads: { operations: readonly { type: 'read'; key: Text }[] },
+    options: SubmitOptions,
+  ): Promise<{ readonly results: readonly unknown[] }>;
+}
+
 export interface CacheSource {
-  readonly store: Pick<StoreClient, 'list' | 'read' | 'revision' | 'transaction'>;
+  readonly store: StoreReader;
   readonly requests: StoreRequests;
   readonly watches: Watches;
   readonly prefix: Text;
@@ -162,7 +173,7 @@ export class PrefixFollower {
     const keys = names.map((name) => Buffer.from(name, 'latin1'));
     const operations = keys.map((key) => ({ type: 'read', key }) as const);
     const values = await store.transaction({ operations }, this.#options).then(
-      ({ results }) => results,
+      ({ results }) => results as readonly (StoreValue | undefined)[],
       (error) => {
         const isTooLarge = error instanceof OperationFailedError && error.failure === 'invalid';
         if (!isTooLarge) throw error;

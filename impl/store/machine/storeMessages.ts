@@ -390,7 +390,7 @@ export type UserRequest = OutgoingMessage<typeof USER_REQUESTS>;
  * | `append` | `value` | appends to the value, and returns the resulting length |
  * | `add` | `amount` | adds a bigint to a signed 64-bit decimal value (0 if missing), and returns the sum |
  * | `expire` | `ttl` | sets the time to live in milliseconds, and returns whether the key exists |
- * | `expireAt` | `ttl`, `deadline` | like `expire`, but at the latest when the leader's `Date.now()` passes `deadline` |
+ * | `expireAt` | `ttl`, `deadline` | like `expire`, but at the latest when the leader's wall clock passes `deadline`, in ms since 1970 |
  * | `persist` | | removes the time to live, and returns whether there was one |
  * | `ttl` | | returns the remaining time to live, `Infinity` without one, or `undefined` without the key |
  */
