@@ -96,8 +96,9 @@ function requireNode(command: string): void {
  * | 2 | The usage or the environment is wrong: an unknown option, a missing file, a port in use. |
  * | 3 | An unexpected exception, printed as `INTERNAL ERROR` with a stack trace. Report it as a bug. |
  * | 4 | `kv` and `sht`: the key has no value. |
- * | 5 | `kv`: the condition of a write does not hold. |
+ * | 5 | `kv`: the condition of a write does not hold, or `kv lock` gave up waiting. |
  * | 6 | `kv watch`: the changes to watch have been discarded. |
+ * | 7 | `kv lock`, or a write with `--fenced`: the lock was lost. |
  * | 128 + n | Signal n ended the command before it had a result: 130 is Ctrl-C, and 143 is SIGTERM. |
  */
 export async function runCommand(): Promise<void> {

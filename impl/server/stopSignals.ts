@@ -27,6 +27,9 @@ const STATE = new ProcessLocal(() => ({
   isInstalled: false,
   isGraceful: false,
   firstSignalAt: Number.NEGATIVE_INFINITY,
+  /** The last signal that the receiver got. */
+  diverted: undefined as StopSignal | undefined,
+  receiver: undefined as ((signal: StopSignal) => void) | undefined,
 }));
 
 /** Terminates the process on the first signal, unless the program has called {@link stopSignal}. */
@@ -58,16 +61,26 @@ export function stopSignal(): AbortSignal {
   return STATE.value.stop.signal;
 }
 
+/** Passes the signals to `receiver` instead, until this is called with `undefined`. */
+export function divertStopSignals(receiver: ((signal: StopSignal) => void) | undefined): void {
+  STATE.value.receiver = receiver;
+}
+
 /** True if a graceful shutdown has been requested. */
 export const isStopping = (): boolean => STATE.value.stop.signal.aborted;
 
 /** The exit code that a shell reports for a process killed by this signal. */
-export const exitCodeOf = (signal: StopSignal): number => 128 + constants.signals[signal];
+export const exitCodeOf = (signal: NodeJS.Signals): number => 128 + constants.signals[signal];
 
 function onSignal(signal: StopSignal): void {
   const now = performance.now();
   const state = STATE.value;
-  if (state.isGraceful && !state.stop.signal.aborted) {
+  if (state.receiver !== undefined) {
+    if (now - state.firstSignalAt <= DEBOUNCE_MS && signal === state.diverted) return;
+    state.firstSignalAt = now;
+    state.diverted = signal;
+    state.receiver(signal);
+  } else if (state.isGraceful && !state.stop.signal.aborted) {
     state.firstSignalAt = now;
     state.stop.abort(signal);
   } else if (now - state.firstSignalAt > DEBOUNCE_MS) {

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { CLI } from '../../dev/testing/serverProcess.ts';
+import { CLI, ServerProcess } from '../../dev/testing/serverProcess.ts';
 import { ironfleet } from '../../dev/testing/servers/commandLine.ts';
 import { type ServiceType, TestService } from '../../dev/testing/servers/testService.ts';
 import { testFolder } from '../../dev/testing/testFolder.ts';
@@ -142,6 +142,81 @@ describe('a store', () => {
         expect.stringContaining('have a unit'),
       ]);
     }
+  });
+
+  const revisionOf = async (key: string) => Number((await run('get', key, '--revision'))[1]);
+  const json = (value: object): string => `${JSON.stringify(value)}\n`;
+
+  test('shows revisions, and writes only at the given one', async () => {
+    expect(await run('get', 'r', '--revision')).toEqual([4, '', '']);
+    await run('set', 'r', 'a');
+    const first = await revisionOf('r');
+    const revision = first + 1;
+    const ifFirst = ['--if-revision', `${first}`, '--json'];
+    expect(await run('set', 'r', 'b', ...ifFirst)).toEqual([
+      0,
+      json({ key: 'r', set: true, revision }),
+      '',
+    ]);
+    expect(await run('set', 'r', 'c', ...ifFirst)).toEqual([5, json({ key: 'r', set: false }), '']);
+    expect(await run('delete', 'r', ...ifFirst)).toEqual([5, json({ key: 'r', deleted: 0 }), '']);
+    const entry = json({ key: 'r', value: 'b', revision });
+    expect(await run('get', 'r', '--revision', '--json')).toEqual([0, entry, '']);
+    expect(await run('list', 'r', '--revisions', '--json')).toEqual([0, entry, '']);
+    expect(await run('list', 'r', '--revisions')).toEqual([0, `${revision}\tr\tb\n`, '']);
+    expect(await run('delete', 'r', '--if-value', 'a')).toEqual([5, '', '']);
+    expect(await run('delete', 'r', '--if-revision', `${revision}`)).toEqual([0, '', '']);
+    expect(await run('get', 'r', '--revision', '--json')).toEqual([
+      4,
+      json({ key: 'r', value: null }),
+      '',
+    ]);
+  });
+
+  test('deletes a prefix, but everything only with --all', async () => {
+    for (const key of ['p/1', 'p/2', 'p0']) await run('set', key, 'a');
+    for (const args of [
+      [],
+      ['--prefix', ''],
+      ['p0', '--all'],
+      ['p0', '--prefix', 'p'],
+      ['--prefix', 'p', '--if-value', 'a'],
+    ])
+      expect(await run('delete', ...args)).toEqual([2, '', expect.any(String)]);
+    expect(await run('delete', '--prefix', 'p/*')).toEqual([
+      0,
+      'Deleted 0 keys\n',
+      expect.stringContaining('not a pattern'),
+    ]);
+    expect(await run('delete', '--prefix', 'p/', '--json')).toEqual([
+      0,
+      json({ prefix: 'p/', deleted: 2 }),
+      '',
+    ]);
+    expect(await run('list', 'p')).toEqual([0, 'p0\ta\n', '']);
+    expect((await run('delete', '--all'))[0]).toBe(0);
+    expect(await run('list')).toEqual([0, '', '']);
+  });
+
+  test('watches one key, and whole transactions', async () => {
+    for (const key of ['w', 'w2']) await run('set', key, 'a');
+    const since = await revisionOf('w2');
+    await run('delete', '--prefix', 'w');
+    const watch = async (end: string, ...flags: readonly string[]) => {
+      const args = ['kv', 'watch', services.store.serviceFile, 'w', '--since', `${since}`];
+      const watcher = new ServerProcess([CLI, ...args, ...flags]);
+      await watcher.printed(end);
+      return (await watcher.stop()).stdout;
+    };
+    const revision = since + 2;
+    const first = `${since + 1}\tdeleted\tw\n`;
+    expect(await watch('\n', '--exact')).toBe(first);
+    expect(await watch('committed', '--transactions')).toBe(
+      `${first}${revision}\tdeleted\tw2\n${revision}\tcommitted\n`,
+    );
+    expect(await watch('\n', '--transactions', '--exact', '--json')).toBe(
+      json({ revision, changes: [{ revision: since + 1, type: 'deleted', key: 'w' }] }),
+    );
   });
 
   test('does not watch from a revision that it never had', async () => {

@@ -1,10 +1,13 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { milliseconds, seconds } from '../../../impl/support/quantity.ts';
+import { UsageError } from '../../../impl/support/usageError.ts';
 import { MAX_TTL } from '../../../spec/apps/storeMessages.ts';
 import { optionValue, wholeNumber } from '../keyValueArguments.ts';
-import type { KeyRequest, ServiceTarget, SetCondition } from './storeCommand.ts';
+import type { KeyRequest, ServiceTarget } from './storeCommand.ts';
 import type { ExportFlags } from './storeExportCommand.ts';
 import type { ImportFlags } from './storeImportCommand.ts';
+import type { LockFlags } from './storeLockCommand.ts';
+import type { WriteFlags } from './storeWriteCommand.ts';
 
 const EXIT_CODES = `
 The exit code is 0, or 1 if the service was unreachable, rejected the request or did not answer; the
@@ -22,10 +25,11 @@ Examples:
 const STORES = [
   {
     store: 'kv',
-    description: 'read, write, watch, export and import keys of a replicated store',
+    description: 'read, write, watch, lock, export and import keys of a replicated store',
     help: `${helpOf('kv', 'My.IronRSLStore.service.txt', ['colour', 'blue'])}
   $ ironfleet kv set My.IronRSLStore.service.txt colour red --if-value blue
   $ ironfleet kv set My.IronRSLStore.service.txt session/7 open --ttl 30s
+  $ ironfleet kv delete My.IronRSLStore.service.txt --prefix session/
   $ ironfleet kv list My.IronRSLStore.service.txt col
   $ ironfleet kv watch My.IronRSLStore.service.txt session/
 
@@ -34,7 +38,7 @@ Services of type IronRSLKV can only get, set and delete, and store only text.
 Setting or deleting the key of a held lock breaks the lock: another client may acquire it before the
 holder notices.
 ${EXIT_CODES}, 4 if the key has no value, 5 if a
-condition does not hold, and 6 if the changes to watch have been discarded.`,
+condition does not hold, 6 if the changes to watch have been discarded, and 7 if a lock was lost.`,
   },
   {
     store: 'sht',
@@ -50,14 +54,10 @@ interface Flags {
   readonly key?: string;
 }
 
-interface Conditions {
-  readonly ifValue?: string;
-  readonly ifMissing?: boolean;
-}
-
 const KEY_OPTION = ['--key <file>', "a private key file, instead of the user client's"] as const;
 
 const load = () => import('./storeCommand.ts');
+const loadWrites = () => import('./storeWriteCommand.ts');
 
 export function register(program: Command): void {
   for (const { store, description, help } of STORES) {
@@ -67,39 +67,46 @@ export function register(program: Command): void {
       store,
       key,
     });
-    addServiceArguments(group.command('get').description('print the value of a key'))
+    const get = addServiceArguments(group.command('get').description('print the value of a key'))
       .argument('<key>', 'the key')
       .option('--json', 'print it as one line of JSON')
       .action(async (service, key, flags) => {
-        const { get } = await load();
-        process.exitCode = await get(requestOf(service, key, flags), flags.json === true);
+        const { get, revisionOf } = await load();
+        const { json = false } = flags;
+        const request = requestOf(service, key, flags);
+        process.exitCode = await (flags.revision
+          ? revisionOf(request, key, json)
+          : get(request, json));
       });
     const set = addServiceArguments(group.command('set').description('set the value of a key'))
       .argument('<key>', 'the key')
       .argument('[value]', 'read from standard input if omitted')
       .action(async (service, key, value, flags) => {
-        const { set } = await load();
-        process.exitCode = await set(
-          requestOf(service, key, flags),
-          value,
-          conditionFrom(flags),
-          flags.ttl,
-        );
+        const { set } = await loadWrites();
+        process.exitCode = await set(requestOf(service, key, flags), value, flags);
       });
-    addServiceArguments(group.command('delete').description('delete a key'))
-      .argument('<key>', 'the key')
-      .action(async (service, key, flags) => {
-        const { remove } = await load();
-        process.exitCode = await remove(requestOf(service, key, flags));
+    const remove = addServiceArguments(group.command('delete').description('delete a key'))
+      .argument(store === 'kv' ? '[key]' : '<key>', 'the key')
+      .action(async (service: string, key: string | undefined, flags: DeleteFlags) => {
+        const { remove, removePrefix } = await loadWrites();
+        requireOneSelection(key, flags);
+        process.exitCode = await (key === undefined
+          ? removePrefix(targetOf(service, flags), flags.prefix ?? '', flags)
+          : remove(requestOf(service, key, flags), flags));
       });
     if (store === 'kv') {
-      set
-        .option('--if-value <value>', 'only if this is its current value')
-        .addOption(new Option('--if-missing', 'only if it has no value').conflicts('ifValue'))
-        .option('--ttl <time>', 'the key expires after this time, such as 30s or 1h', parseTtl);
+      get
+        .option('--revision', 'print the revision of its last change instead; with --json, both')
+        .addHelpText('after', GET_HELP);
+      addConditions(set)
+        .addOption(new Option('--if-missing', 'only if it has no value').conflicts(KEY_CONDITIONS))
+        .option('--ttl <time>', 'the key expires after this time, such as 30s or 1h', parseTtl)
+        .option('--json', 'print whether it was set, and its new revision');
+      registerDelete(remove);
       registerList(group);
       registerTtl(group);
       registerWatch(group);
+      registerLock(group);
       registerExport(group);
       registerImport(group);
     }
@@ -124,16 +131,58 @@ const targetOf = (service: string, { timeout, key }: Flags): ServiceTarget => ({
 });
 
 /** Requires a unit, because a bare number could mean seconds or milliseconds. */
-function parseTtl(text: string): number {
-  const ttl = /^\d+$/.test(text) ? undefined : milliseconds(1, MAX_TTL).read(text);
-  if (ttl !== undefined) return ttl;
-  throw new InvalidArgumentError(
-    'It must have a unit, and be from 1ms to 36525d, such as 30s or 1h.',
-  );
+const timeParser =
+  (maxMs: number, maxText: string) =>
+  (text: string): number => {
+    const time = /^\d+$/.test(text) ? undefined : milliseconds(1, maxMs).read(text);
+    if (time !== undefined) return time;
+    throw new InvalidArgumentError(
+      `It must have a unit, and be from 1ms to ${maxText}, such as 30s or 1h.`,
+    );
+  };
+
+const parseTtl = timeParser(MAX_TTL, '36525d');
+
+const GET_HELP = `
+To change a value safely, read its revision first, then the value, and set it with --if-revision.`;
+
+const KEY_CONDITIONS = ['ifValue', 'ifRevision'];
+
+const addConditions = (command: Command): Command =>
+  command
+    .option('--if-value <value>', 'only if this is its current value')
+    .addOption(
+      new Option('--if-revision <revision>', 'only if this is the revision of its last change')
+        .argParser(wholeNumber(0))
+        .conflicts('ifValue'),
+    )
+    .option('--fenced', 'only while the enclosing `kv lock` holds its lock');
+
+interface DeleteFlags extends Flags, WriteFlags {
+  readonly prefix?: string;
+  readonly all?: boolean;
 }
 
-const conditionFrom = ({ ifValue, ifMissing }: Conditions): SetCondition | undefined =>
-  ifMissing || ifValue !== undefined ? { value: ifValue } : undefined;
+function registerDelete(remove: Command): void {
+  addConditions(remove.description('delete a key, or all keys with a prefix'))
+    .addOption(
+      new Option('--prefix <prefix>', 'delete all keys with this prefix, atomically').conflicts(
+        KEY_CONDITIONS,
+      ),
+    )
+    .addOption(
+      new Option('--all', 'delete every key of the store').conflicts([...KEY_CONDITIONS, 'prefix']),
+    )
+    .option('--json', 'print how many keys were deleted');
+}
+
+/** An empty prefix is usually an unset variable of a shell. */
+function requireOneSelection(key: string | undefined, { prefix, all }: DeleteFlags): void {
+  if (prefix === '')
+    throw new UsageError('An empty prefix would delete every key. If you mean that, use --all');
+  if ([key, prefix, all].filter((each) => each !== undefined).length !== 1)
+    throw new UsageError('Give either a key, or --prefix, or --all');
+}
 
 const LIST_HELP = `
 Each entry is a line: the key, a tab and the value. If they may contain newlines or tabs, use --json,
@@ -145,6 +194,7 @@ interface ListFlags extends Flags {
   readonly to?: string;
   readonly limit?: number;
   readonly keys?: boolean;
+  readonly revisions?: boolean;
 }
 
 function registerList(group: Command): void {
@@ -156,12 +206,13 @@ function registerList(group: Command): void {
     .option('--to <key>', 'end before this key')
     .option('--limit <count>', 'maximum number of entries to print', wholeNumber(1, 0x7fff_ffff))
     .option('--keys', 'print only the keys')
+    .option('--revisions', "begin each line with the revision of the key's last change")
     .option('--json', 'print a line of JSON for each')
     .addHelpText('after', LIST_HELP)
     .action(async (service: string, prefix: string | undefined, flags: ListFlags) => {
       const { list } = await load();
-      const { from, to, limit, keys: keysOnly, json = false } = flags;
-      const listOptions = { prefix, from, to, limit, keysOnly };
+      const { from, to, limit, keys: keysOnly, revisions, json = false } = flags;
+      const listOptions = { prefix, from, to, limit, keysOnly, revisions };
       process.exitCode = await list(targetOf(service, flags), listOptions, json);
     });
 }
@@ -179,7 +230,16 @@ function registerTtl(group: Command): void {
 const WATCH_HELP = `
 Each change is a tab-separated line: its revision, then set, deleted or expired, the key, and the value
 if one was set. Values over 256 KiB are omitted. The watch survives server failures, and runs until it is
-interrupted. To resume later without a gap, pass the last printed revision to --since.`;
+interrupted. To resume later without a gap, pass the last printed revision to --since.
+
+With --transactions, the changes of each request are followed by a line with a revision and the word
+committed. With --json they are one line, which has the fields revision and changes.`;
+
+interface WatchFlags extends Flags {
+  readonly since?: number;
+  readonly exact?: boolean;
+  readonly transactions?: boolean;
+}
 
 function registerWatch(group: Command): void {
   addServiceArguments(
@@ -187,15 +247,71 @@ function registerWatch(group: Command): void {
   )
     .argument('[prefix]', 'only keys with this prefix')
     .option('--since <revision>', 'start after this revision instead of now', wholeNumber(0))
+    .option('--exact', 'only the key that equals the prefix')
+    .option('--transactions', 'print the changes of each request together')
     .option('--json', 'print a line of JSON for each')
     .addHelpText('after', WATCH_HELP)
-    .action(
-      async (service: string, prefix: string | undefined, flags: Flags & { since?: number }) => {
-        const { watch } = await load();
-        const { since, json = false } = flags;
-        process.exitCode = await watch(targetOf(service, flags), { prefix, since }, json);
-      },
-    );
+    .action(async (service: string, prefix: string | undefined, flags: WatchFlags) => {
+      const { watch } = await load();
+      const { since, exact } = flags;
+      if (exact && prefix === undefined) throw new UsageError('--exact needs the key to watch');
+      const keys = exact ? { key: prefix } : { prefix };
+      process.exitCode = await watch(targetOf(service, flags), { ...keys, since }, flags);
+    });
+}
+
+const LOCK_HELP = `
+The command waits for the lock, runs the program, and renews the lock until the program and all its
+descendants have exited. Put -- before the program. To start a daemon that outlives the lock, use setsid.
+
+Signals are passed on, and Ctrl-Z is ignored. The program inherits standard input and output, but
+cannot open /dev/tty to ask for a password. If the lock is lost, the program and its descendants get
+SIGTERM, and then SIGKILL. They are also killed if this command is.
+
+A program that is paused may still act after it has lost the lock. So let it add --fenced to kv set and
+kv delete, and pass the fencing token to other resources.
+
+Its environment has:
+  KV_LOCK_TOKEN   the fencing token, which is higher than that of any earlier holder
+  KV_LOCK_NAME    the lock's key
+  KV_LOCK_HOLDER  the value that this key has while the lock is held
+
+Examples:
+  $ ironfleet kv lock My.IronRSLStore.service.txt locks/migrate -- ./migrate.sh
+  $ ironfleet kv lock My.IronRSLStore.service.txt locks/report --no-wait -- node report.js
+
+The exit code is the program's, or 128 plus the signal that ended it. It is 5 if the command gave up
+waiting, 7 if the lock was lost, and 126 or 127 if the program could not be started.`;
+
+/** The longest delay of Node's timers is about 24 days. */
+const MAX_WAIT_MS = 24 * 86_400_000;
+
+function registerLock(group: Command): void {
+  const parseWait = timeParser(MAX_WAIT_MS, '24d');
+  addServiceArguments(group.command('lock').description('run a program while holding a lock'))
+    .argument('<name>', "the lock's key")
+    .argument('<program...>', 'the program and its arguments')
+    .addOption(
+      new Option('--ttl <time>', 'how long the lock outlives a holder that has died')
+        .argParser(parseTtl)
+        .default(10_000, '10s'),
+    )
+    .option(
+      '--value <text>',
+      'what others read about the holder (default: its host and process id)',
+    )
+    .option('--wait <time>', 'give up after this time', parseWait)
+    .option('--no-wait', 'give up at once if the lock is held')
+    .option(
+      '--kill-after <time>',
+      'the time between SIGTERM and SIGKILL; a longer one lets the program overlap the next holder (default: a twentieth of --ttl)',
+      parseWait,
+    )
+    .addHelpText('after', LOCK_HELP)
+    .action(async (service: string, name: string, program: string[], flags: Flags & LockFlags) => {
+      const { runLocked } = await import('./storeLockCommand.ts');
+      process.exitCode = await runLocked(targetOf(service, flags), name, program, flags);
+    });
 }
 
 const EXPORT_HELP = `

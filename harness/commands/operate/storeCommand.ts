@@ -11,12 +11,14 @@ import {
   ServiceUnreachableError,
   UnexpectedReplyError,
 } from '../../../impl/client/errors.ts';
-import { MAX_PAYLOAD } from '../../../impl/network/wire/frame.ts';
 import type { ListOptions, StoreClient } from '../../../impl/store/client/storeClient.ts';
-import type { WatchOptions } from '../../../impl/store/client/storeWatch.ts';
+import type {
+  StoreChange,
+  StoreCommit,
+  WatchOptions,
+} from '../../../impl/store/client/storeWatch.ts';
 import { terminalLine, terminalText } from '../../../impl/support/terminalText.ts';
 import { printWarning } from '../../../impl/support/typedPath.ts';
-import { UsageError } from '../../../impl/support/usageError.ts';
 import { printReport } from '../output/printReport.ts';
 import { patternWarning } from './prefixes.ts';
 import {
@@ -26,7 +28,7 @@ import {
   type StoreKind,
   serviceOfType,
 } from './storeKinds.ts';
-import { type ExitCode, useService } from './useService.ts';
+import { type ExitCode, fail, useService } from './useService.ts';
 
 /** The service file and the connection options. */
 export interface ServiceTarget {
@@ -44,10 +46,12 @@ export interface KeyRequest extends ServiceTarget {
 
 /** The exit code of a `get` that finds no value. */
 const NO_VALUE = 4;
-/** The exit code of a `set` whose condition does not hold. */
-const CONDITION_FAILED = 5;
+/** The exit code of a write whose condition does not hold, and of a `lock` that gives up. */
+export const CONDITION_FAILED = 5;
 /** The exit code of a `watch` whose next change has been discarded. */
 const CHANGES_DISCARDED = 6;
+/** The exit code of a `lock`, or of a fenced write, whose lock is lost. */
+export const LOCK_LOST = 7;
 
 const EXPECTED_ERRORS = [
   ServiceUnreachableError,
@@ -55,7 +59,7 @@ const EXPECTED_ERRORS = [
   RequestRefusedError,
   UnexpectedReplyError,
 ];
-const OUTCOME_UNKNOWN = 'The request may have been executed, or may be executed later';
+export const OUTCOME_UNKNOWN = 'The request may have been executed, or may be executed later';
 
 /** Prints the value of a key. */
 export function get(request: KeyRequest, json: boolean): Promise<ExitCode> {
@@ -68,42 +72,17 @@ export function get(request: KeyRequest, json: boolean): Promise<ExitCode> {
   return runRequest(request, undefined, print, 'Nothing was changed');
 }
 
-/** The value that a key must have for `set` to succeed. `undefined` means that the key must not exist. */
-export interface SetCondition {
-  readonly value: string | undefined;
-}
-
-/** Sets a key to `text`, or else to standard input. With `expected`, this is a compare-and-set. */
-export async function set(
-  request: KeyRequest,
-  text: string | undefined,
-  expected?: SetCondition,
-  ttl?: number,
-): Promise<ExitCode> {
-  const { service, key } = request;
-  const ordered = (expected ?? ttl) && requireOrderedStore(service);
-  const value = text === undefined ? await readInput() : Buffer.from(text);
-  if (ordered) {
-    return useStore(request, OUTCOME_UNKNOWN, async (store, options) => {
-      if (expected === undefined) return store.set(key, value, { ...options, ttl }).then(() => 0);
-      const isSet = await store.compareAndSet(key, expected.value, value, { ...options, ttl });
-      return isSet ? 0 : CONDITION_FAILED;
-    });
-  }
-  return runRequest(request, value, async (store) => {
-    await store.set(request.key, value);
-    return 0;
-  });
-}
-
-/** Deletes a key. */
-export const remove = (request: KeyRequest): Promise<ExitCode> =>
-  runRequest(request, undefined, async (store) => {
-    const { key } = request;
-    if (key.includes('*') && (await store.get(key)) === undefined)
-      printWarning(`There is no key '${key}'. A * is not a wildcard here: delete takes one key`);
-    await store.delete(key);
-    return 0;
+/** Prints the revision of a key, and in JSON also its value. */
+export const revisionOf = (target: ServiceTarget, key: string, json: boolean): Promise<ExitCode> =>
+  useStore(target, 'Nothing was changed', async (store, options) => {
+    if (json) {
+      const { value, revision } = (await store.read(key, options)) ?? {};
+      printReport(JSON.stringify({ key, ...valueJson(value), revision }));
+      return revision === undefined ? NO_VALUE : 0;
+    }
+    const revision = await store.execute({ type: 'revisionOf', key }, options);
+    if (revision !== undefined) printReport(`${revision}`);
+    return revision === undefined ? NO_VALUE : 0;
   });
 
 /** Prints entries, one a line: the key, a tab and the value, or JSON. */
@@ -114,13 +93,15 @@ export function list(
 ): Promise<ExitCode> {
   return useStore(target, undefined, async (store, options) => {
     let isEmpty = true;
-    for await (const [key, value] of store.list(listOptions, options)) {
+    for await (const [key, value, revision] of store.list(listOptions, options)) {
       isEmpty = false;
       const { keysOnly } = listOptions;
       if (json) {
-        printReport(JSON.stringify({ ...keyJson(key), ...(!keysOnly && valueJson(value)) }));
+        printReport(
+          JSON.stringify({ ...keyJson(key), ...(!keysOnly && valueJson(value)), revision }),
+        );
       } else {
-        printLine(keysOnly ? [key] : [key, value]);
+        printLine([revision, key, keysOnly ? undefined : value]);
       }
       await waitForDrain();
     }
@@ -143,38 +124,48 @@ export const timeLeft = (target: ServiceTarget, key: string): Promise<ExitCode> 
     return remainingMs === undefined ? NO_VALUE : 0;
   });
 
-/** Prints changes, one a line, until it is interrupted. */
+/** Prints changes, one a line, until it is interrupted. With `transactions`, it marks where each request ends. */
 export const watch = (
   target: ServiceTarget,
   watchOptions: WatchOptions,
-  json: boolean,
+  { json, transactions }: { readonly json?: boolean; readonly transactions?: boolean },
 ): Promise<ExitCode> =>
   useStore(target, undefined, async (store, options) => {
     const { ChangesForgottenError } = await import('../../../impl/store/client/storeWatch.ts');
     warnOfPattern(watchOptions);
     await store.ready(options);
     try {
-      for await (const { revision, type, key, value } of store.watch(watchOptions)) {
-        if (json)
-          printReport(
-            JSON.stringify({ revision, type, ...keyJson(key), ...(value && valueJson(value)) }),
-          );
-        else
-          printLine([
-            Buffer.from(`${revision}`),
-            Buffer.from(type),
-            key,
-            ...(value ? [value] : []),
-          ]);
+      for await (const item of store[transactions ? 'watchTransactions' : 'watch'](watchOptions)) {
+        if ('changes' in item) printCommit(item, json);
+        else printChange(item, json);
         await waitForDrain();
       }
       return 0;
     } catch (error) {
       if (!(error instanceof ChangesForgottenError)) throw error;
-      process.stderr.write(`ERROR - ${error.message}\n`);
-      return CHANGES_DISCARDED;
+      return fail(CHANGES_DISCARDED, error.message);
     }
   });
+
+const changeJson = ({ revision, type, key, value }: StoreChange): object => ({
+  revision,
+  type,
+  ...keyJson(key),
+  ...(value && valueJson(value)),
+});
+
+function printChange(change: StoreChange, json = false): void {
+  if (json) printReport(JSON.stringify(changeJson(change)));
+  else printLine([change.revision, change.type, change.key, change.value]);
+}
+
+function printCommit({ revision, changes }: StoreCommit, json = false): void {
+  if (json) printReport(JSON.stringify({ revision, changes: changes.map(changeJson) }));
+  else {
+    for (const change of changes) printChange(change);
+    printLine([revision, 'committed']);
+  }
+}
 
 /** Waits until stdout has drained. If the reader closes the pipe, the process exits; see harness/main.ts. */
 export async function waitForDrain(): Promise<void> {
@@ -182,9 +173,12 @@ export async function waitForDrain(): Promise<void> {
   if (stdout.writableNeedDrain) await new Promise<void>((done) => stdout.once('drain', done));
 }
 
-/** Prints tab-separated fields. On a terminal, control characters are escaped. */
-function printLine(parts: readonly Buffer[]): void {
+/** Prints the fields that are defined, separated by tabs. On a terminal, control characters are escaped. */
+function printLine(fields: readonly (Buffer | string | number | undefined)[]): void {
   const { stdout } = process;
+  const parts = fields
+    .filter((field) => field !== undefined)
+    .map((field) => (typeof field === 'object' ? field : Buffer.from(`${field}`)));
   const text = stdout.isTTY
     ? parts.map((part) => terminalLine(part.toString())).join('\t')
     : parts.map((part) => part.toString('latin1')).join('\t');
@@ -207,7 +201,7 @@ export const useStore = (
     expected: EXPECTED_ERRORS,
   });
 
-function runRequest(
+export function runRequest(
   request: KeyRequest,
   value: Uint8Array | undefined,
   work: (store: StoreAdapter) => Promise<ExitCode>,
@@ -246,20 +240,6 @@ const connectOptions = ({ timeout: seconds, keyFile }: ServiceTarget) => ({
   connectTimeout: seconds * 1000,
   key: keyFile,
 });
-
-async function readInput(): Promise<Buffer> {
-  const { stdin } = process;
-  if (stdin.isTTY) process.stderr.write('Type the value, and end it with Enter and Ctrl-D\n');
-  const chunks: Buffer[] = [];
-  let length = 0;
-  for await (const chunk of stdin) {
-    chunks.push(chunk);
-    length += chunk.length;
-    // No request can hold more, and the input may have no end.
-    if (length > MAX_PAYLOAD) throw new UsageError(`The value is longer than ${MAX_PAYLOAD} bytes`);
-  }
-  return Buffer.concat(chunks);
-}
 
 /** Prints the raw bytes. On a terminal, escapes control characters and ends with a newline. */
 function printValue(value: Uint8Array): void {

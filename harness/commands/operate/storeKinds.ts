@@ -95,7 +95,7 @@ export function requireOrderedStore(file: string): ServiceIdentity {
   if (service.serviceType === STORE_TYPE) return service;
   throw new UsageError(
     `Service ${service.friendlyName} is of type ${KV_TYPE}, which can only get, set and delete; `
-      + `services of type ${STORE_TYPE} have lists, conditions, times to live, watches and users`,
+      + `services of type ${STORE_TYPE} have lists, conditions, times to live, locks, watches and users`,
   );
 }
 

@@ -3,11 +3,10 @@ import type { SubmitOptions } from '../../../impl/client/caller.ts';
 import { fingerprint, readServiceIdentity } from '../../../impl/identity/identity.ts';
 import { StoreRequests } from '../../../impl/store/client/storeRequests.ts';
 import { environmentMessage } from '../../../impl/support/environmentError.ts';
-import { terminalLine } from '../../../impl/support/terminalText.ts';
 import { TransferError } from '../../tools/transfer/entry.ts';
 import { type ProgressDisplay, showProgress } from '../output/progress.ts';
 import { type ServiceTarget, useStore } from './storeCommand.ts';
-import type { ExitCode } from './useService.ts';
+import { type ExitCode, fail } from './useService.ts';
 
 /** Also matches mistyped URLs, whose passwords must not be printed as file names. */
 export const URL_START = /^\s*(?:[a-z][\w+]+:\/|rediss?:)/i;
@@ -53,7 +52,6 @@ export const runTransfer = (
     } catch (error) {
       const message = error instanceof TransferError ? error.message : environmentMessage(error);
       if (message === undefined || options.signal?.aborted) throw error;
-      process.stderr.write(`ERROR - ${terminalLine(`${errorStart}: ${message}`)}\n`);
-      return 1;
+      return fail(1, `${errorStart}: ${message}`);
     }
   });

@@ -43,9 +43,14 @@ export async function useService<Client extends { close(): void }>({
       return exitCodeOf(signal.reason);
     }
     if (!expected.some((errorClass) => error instanceof errorClass)) throw error;
-    process.stderr.write(`ERROR - ${terminalLine((error as Error).message)}\n`);
-    return 1;
+    return fail(1, (error as Error).message);
   } finally {
     client?.close();
   }
+}
+
+/** Prints an error, and returns `code`. */
+export function fail(code: ExitCode, message: string): ExitCode {
+  process.stderr.write(`ERROR - ${terminalLine(message)}\n`);
+  return code;
 }
