@@ -166,6 +166,7 @@ export async function formatPages(): Promise<ReadonlyMap<string, string>> {
     dataFiles(),
     '## Versions in each release',
     'A release reads all the versions in its column, and writes none that is higher. Service files and private key files have no version.',
+    "A store's data folders and backups hold its snapshot, so a release must know that version too. From version 6 on, a snapshot has the revisions of keys.",
     formatTable(readReleases()),
   );
   return new Map([['harness/docs/reference/formats.md', page]]);

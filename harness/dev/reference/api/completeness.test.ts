@@ -74,7 +74,7 @@ test.each([
     'impl/store/client/lock.ts',
     /@example(?=\s+\* const store)/,
     '',
-    ['StoreLock has no @example', 'LockOptions has no @example'],
+    ['WriteOptions', 'StoreLock', 'LockOptions'].map((name) => `${name} has no @example`),
   ],
   [
     'harness/programs/programDescription.ts',

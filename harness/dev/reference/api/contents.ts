@@ -19,14 +19,18 @@ export const TOPICS: readonly Topic[] = [
     page: 'store',
     title: 'Store client',
     names: [
-      ...['StoreClient', 'SetOptions', 'ListOptions', 'Text', 'StoreEntry'],
+      ...['StoreClient', 'WriteOptions', 'SetOptions', 'ListOptions'],
+      ...['Text', 'StoreValue', 'StoreEntry'],
       ...['StoreOperation', 'Condition', 'TransactionOutcome'],
     ],
   },
   {
     page: 'coordination',
-    title: 'Locks and watches',
-    names: ['StoreLock', 'LockOptions', 'WatchOptions', 'StoreChange'],
+    title: 'Locks, watches and caches',
+    names: [
+      ...['StoreLock', 'LockOptions', 'WatchOptions', 'StoreChange', 'StoreCommit'],
+      ...['StoreCache', 'CacheOptions'],
+    ],
   },
   {
     page: 'clients',
