@@ -135,14 +135,14 @@ export const STORE_BUGS = {
   },
   'a watcher skips what came while it reconnected': {
     file: WATCH,
-    find: 'const reply = (await this.#read(request,',
-    replace: `request.since = (await requests.expect('status', { type: 'status' }, UNTIL_ANSWERED)).revision;
-    const reply = (await this.#read(request,`,
+    find: 'const reply = (await this.#requests.askUntilAnswered(request,',
+    replace: `request.since = (await requests.expect('status', { type: 'status' }, { timeout: Infinity })).revision;
+    const reply = (await this.#requests.askUntilAnswered(request,`,
   },
   'a watcher gets a change twice': {
     file: WATCH,
     find: 'since = reply.revision;',
-    replace: 'since = reply.changes[0]?.revision ?? reply.revision;',
+    replace: 'since = changesIn(reply)[0]?.revision ?? reply.revision;',
   },
   'a server skips the change that wakes a poll': {
     file: 'impl/store/watchers.ts',

@@ -187,8 +187,8 @@ export const store: readonly ServiceMutant[] = [
   }),
   ...bugsIn(PAGES, killedBy(SNAPSHOT, {}, ALONE), {
     'store: deletes a key that a snapshot has yet to read': [
-      'this.#seekForChange(key).remove',
-      'this.#soughtKey = undefined;\n    this.#page(this.#pageIndex).remove',
+      'this.#remove(this.#seekForChange(key),',
+      'this.#soughtKey = undefined;\n    this.#remove(this.#page(this.#pageIndex),',
     ],
   }),
   ...bugsIn(OPERATIONS, killedBy([REPLY, THROWS], SETTINGS), {
@@ -231,7 +231,7 @@ export const store: readonly ServiceMutant[] = [
   }),
   ...bugsIn(STORE_SNAPSHOT, killedBy([REPLY, STATE, SNAPSHOT], {}, ALONE), {
     'store: forgets timers in a snapshot': [
-      'recordChunks(store, keyspace, iterable(timers))',
+      'recordChunks(store, keyspace, concatenate(timers))',
       'recordChunks(store, keyspace, [])',
     ],
   }),
@@ -241,7 +241,7 @@ export const store: readonly ServiceMutant[] = [
       'return keyspace.write(key, operation.value, STORED);',
     ],
     'store: notifies watchers of the writes of a failed transaction': [
-      'keyspace.uncommitted = changed;',
+      'keyspace.uncommitted = new UncommittedChanges();',
       '',
     ],
   }),
@@ -263,7 +263,7 @@ export const store: readonly ServiceMutant[] = [
     ...killedBy(REPLY, {}, ALONE),
     name: 'store: does not count restored timers that run',
     patches: [
-      patch(STORE, '  version = 1;', '  version = 1;\n  uncounted = 0;'),
+      patch(STORE, '  get version()', '  uncounted = 0;\n  get version()'),
       patch(
         STORE,
         'expiring = this.time.size;',
@@ -314,7 +314,7 @@ export const store: readonly ServiceMutant[] = [
     killedBy([REPLY, STATE, SNAPSHOT, RESTORED], {}, ALONE),
     {
       'store queue: hands over a key without a timer': [
-        '=== STORED) keyspace.restoreTimer(key, timer)',
+        '=== STORED) keyspace.setExpiry(key, { timer })',
         '=== STORED) continue',
       ],
       'store queue: hands over keys in order of deletion': [
