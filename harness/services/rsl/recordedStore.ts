@@ -6,16 +6,32 @@
  *
  * | the program sees | the history has |
  * | --- | --- |
- * | a change | a read of the changes since the one before |
+ * | a change or a transaction | a read of the changes or commits since the one before |
  * | that it has taken a lock | a read of the revision, which returns the token, on behalf of a user named after the lock |
- * | that `isHeld` is true | a batch that finds the lock's key unchanged since the token |
+ * | that `isHeld` is true, or that a write with the lock is executed | a batch that finds the lock's key unchanged since the token |
+ *
+ * The states of a cache are not recorded.
  */
 import type { Text } from '../../../impl/apps/messages.ts';
 import type { RslClient } from '../../../impl/rsl/client/client.ts';
 import type { LockOptions, StoreLock } from '../../../impl/store/client/lock.ts';
-import { StoreClient } from '../../../impl/store/client/storeClient.ts';
-import type { StoreChange, WatchOptions } from '../../../impl/store/client/storeWatch.ts';
-import { encodeReply, encodeRequest } from '../../../impl/store/machine/storeMessages.ts';
+import {
+  StoreClient,
+  type TransactionOutcome,
+  type WriteOptions,
+} from '../../../impl/store/client/storeClient.ts';
+import type {
+  StoreChange,
+  StoreCommit,
+  WatchOptions,
+} from '../../../impl/store/client/storeWatch.ts';
+import {
+  encodeReply,
+  encodeRequest,
+  type StoreOperation,
+  type Transaction,
+} from '../../../impl/store/machine/storeMessages.ts';
+import { UNKNOWN_REVISION } from '../../../refinement/rsl/histories/storeCommits.ts';
 import { LOCK_USER_PREFIX } from '../../../refinement/rsl/histories/storeLocks.ts';
 import type { HistoryWriter } from '../../histories/writer.ts';
 
@@ -53,7 +69,36 @@ export class RecordedStore extends StoreClient {
 
   /** Like {@link StoreClient.watch}, and records each change. */
   override watch(options: WatchOptions = {}): AsyncGenerator<StoreChange, void> {
-    return this.#recordChanges(super.watch(options), options);
+    return this.#recordWatch(super.watch(options), options);
+  }
+
+  /** Like {@link StoreClient.watchTransactions}, and records each transaction. */
+  override watchTransactions(options: WatchOptions = {}): AsyncGenerator<StoreCommit, void> {
+    return this.#recordWatch(super.watchTransactions(options), options);
+  }
+
+  /** Like {@link StoreClient.transaction}. With the option `lock`, also records that the lock was held. */
+  override transaction<
+    const Operations extends readonly StoreOperation[],
+    const Otherwise extends readonly StoreOperation[] = readonly [],
+  >(
+    transaction: {
+      readonly conditions?: Transaction['conditions'];
+      readonly operations: Operations;
+      readonly otherwise?: Otherwise;
+    },
+    options?: WriteOptions,
+  ): Promise<TransactionOutcome<Operations, Otherwise>> {
+    if (options?.lock === undefined) return super.transaction(transaction, options);
+    const { promise, resolve } = Promise.withResolvers<TransactionOutcome<Operations, Otherwise>>();
+    const recorded = this.#record(heldRequest(options.lock), () => {
+      resolve(super.transaction(transaction, options));
+      return promise.then(
+        () => heldReply(true),
+        () => heldReply(false),
+      );
+    });
+    return recorded.then(() => promise);
   }
 
   /** Like {@link StoreClient.lock}, and records when the lock is held. */
@@ -66,20 +111,36 @@ export class RecordedStore extends StoreClient {
     return this.#recordLock(name, () => super.tryLock(name, options));
   }
 
-  async *#recordChanges(changes: AsyncIterable<StoreChange>, options: WatchOptions) {
-    let { prefix = '', since } = options;
-    for await (const change of changes) {
-      const { type, revision, key, value } = change;
-      const request = encodeRequest({ type: 'changes', prefix, since: since ?? revision - 1 });
-      const observedChange =
-        value === undefined
-          ? ({ type: type === 'set' ? 'setLong' : type, revision, key } as const)
-          : ({ type: 'set', revision, key, value } as const);
-      await this.#record(request, async () =>
-        encodeReply({ type: 'changed', revision, changes: [observedChange] }),
-      );
-      since = revision;
-      yield change;
+  async *#recordWatch<Item extends StoreChange | StoreCommit>(
+    items: AsyncIterable<Item>,
+    options: WatchOptions,
+  ) {
+    const prefix = options.key ?? options.prefix ?? '';
+    const isKey = options.key !== undefined;
+    let previous: number | undefined;
+    for await (const item of items) {
+      const { revision } = item;
+      const isCommit = 'changes' in item;
+      const changes = changesIn(item).map(messageOf);
+      const start = (changes[0]?.revision ?? revision) - 1;
+      const given = options.since ?? start;
+      // A watch that starts within a transaction yields all of it.
+      const since = previous ?? (isCommit && given < revision ? Math.min(given, start) : given);
+      const last = isCommit ? revision : UNKNOWN_REVISION;
+      const commits = [{ type: 'commit', first: UNKNOWN_REVISION, last, changes }] as const;
+      const [request, reply] =
+        isCommit || isKey
+          ? ([
+              { type: 'commits', prefix, isKey, since },
+              { type: 'commits', revision, commits },
+            ] as const)
+          : ([
+              { type: 'changes', prefix, since },
+              { type: 'changed', revision, changes },
+            ] as const);
+      await this.#record(encodeRequest(request), async () => encodeReply(reply));
+      previous = revision;
+      yield item;
     }
   }
 
@@ -95,21 +156,38 @@ export class RecordedStore extends StoreClient {
         return encodeReply({ type: 'status', revision: lock.token, keys: 0, expiring: 0 });
       },
     );
-    return lock && this.#recordIsHeld(key, lock);
+    return lock && this.#recordIsHeld(lock);
   }
 
-  #recordIsHeld(key: Text, lock: StoreLock): StoreLock {
-    const watched = [{ type: 'unchanged', key, since: lock.token }] as const;
-    const request = encodeRequest({ type: 'batch', watched, requests: [] });
+  #recordIsHeld(lock: StoreLock): StoreLock {
+    const request = heldRequest(lock);
     const get = (): boolean => {
       let holds = false;
       // The recorded call must start before the lock reads its clock.
       void this.#record(request, async () => {
         holds = Reflect.get(Object.getPrototypeOf(lock), 'isHeld', lock);
-        return encodeReply({ type: 'batched', holds, replies: [] });
+        return heldReply(holds);
       });
       return holds;
     };
     return Object.defineProperty(lock, 'isHeld', { get });
   }
 }
+
+const heldRequest = ({ condition: { key }, token }: StoreLock): Uint8Array =>
+  encodeRequest({
+    type: 'batch',
+    watched: [{ type: 'unchanged', key, since: token }],
+    requests: [],
+  });
+
+const heldReply = (holds: boolean): Uint8Array =>
+  encodeReply({ type: 'batched', holds, replies: [] });
+
+const changesIn = (item: StoreChange | StoreCommit): readonly StoreChange[] =>
+  'changes' in item ? item.changes : [item];
+
+const messageOf = ({ type, revision, key, value }: StoreChange) =>
+  value === undefined
+    ? ({ type: type === 'set' ? 'setLong' : type, revision, key } as const)
+    : ({ type: 'set', revision, key, value } as const);

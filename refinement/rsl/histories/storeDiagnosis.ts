@@ -4,7 +4,7 @@
  * Adds an explanation to a violation in the history of a store, and never decides one. A lock is a key with a time to
  * live, and its *holder* is the call that acquired it (`storeLocks.ts`). For a lock with two holders, this finds how
  * the first one lost the key: a call deleted it, its time to live ran out, or neither. For a *watch*, a series of
- * `changes` requests, it finds the change that the client missed.
+ * `changes` or `commits` requests, it finds the change that the client missed.
  */
 import {
   type ChangeMessage,
@@ -16,7 +16,15 @@ import { show } from '../../../spec/framework/difference.ts';
 import type { Citations, Diagnosis, HistoryCall } from '../../framework/linearizability.ts';
 import type { LockCall } from './storeLockOrder.ts';
 import { lockCallOf } from './storeLocks.ts';
-import { type CallPart, operationsOf, partsOf } from './storeParts.ts';
+import {
+  type CallPart,
+  changesOf,
+  hasEffect,
+  isSelected,
+  type KeySelection,
+  operationsOf,
+  partsOf,
+} from './storeParts.ts';
 
 interface DecodedCall extends Omit<HistoryCall, 'completed'> {
   readonly original: HistoryCall;
@@ -62,12 +70,12 @@ function diagnoseWatch(
 ): Diagnosis | undefined {
   const { client, invoked, completed, original } = call;
   const request = call.parts[0]?.request;
-  if (request?.type !== 'changes') return undefined;
+  if (request?.type !== 'changes' && request?.type !== 'commits') return undefined;
   const { prefix, since } = request;
   const own = changesIn(call);
   const [got] = own;
   const isSkipped = ({ key, revision }: ChangeMessage): boolean =>
-    key.startsWith(prefix)
+    isSelected(request, key)
     && since < revision
     && revision < (own.at(-1)?.revision ?? 0)
     && !own.some((each) => each.revision === revision);
@@ -85,7 +93,7 @@ function diagnoseWatch(
     ? undefined
     : findUnseenWrite(
         related,
-        prefix,
+        request,
         calls.filter((each) => each.client === client).flatMap(changesIn),
       );
   const lines = [
@@ -108,14 +116,15 @@ function diagnoseWatch(
   return { lines, period: { client, from, until: completed } };
 }
 
-/** An acknowledged write under the prefix that matches none of the changes that a watcher got. */
+/** An acknowledged write to the watched keys that matches none of the changes that a watcher got. */
 function findUnseenWrite(
   calls: readonly DecodedCall[],
-  prefix: Bytes,
+  watched: KeySelection,
   seen: readonly ChangeMessage[],
 ): Evidence | undefined {
   for (const call of calls)
     for (const [operation, reply] of call.parts.flatMap(operationsOf)) {
+      if (operation.type === 'deletePrefix') continue;
       const { type, key } = operation;
       const isWrite =
         (type === 'set' && reply?.type === 'stored')
@@ -125,7 +134,7 @@ function findUnseenWrite(
         && (operation.type === 'set'
           ? change.type === 'setLong' || (change.type === 'set' && change.value === operation.value)
           : change.type === 'deleted');
-      if (isWrite && key.startsWith(prefix) && !seen.some(matches))
+      if (isWrite && isSelected(watched, key) && !seen.some(matches))
         return { call, text: `the ${type} of ${showKey(key)} by ${call.client}` };
     }
   return undefined;
@@ -151,8 +160,7 @@ function decode(original: HistoryCall): DecodedCall {
 const isHolder = (call: DecodedCall): call is Holder =>
   call.lock?.type === 'lock' && call.lock.token !== undefined;
 
-const changesIn = ({ parts }: DecodedCall) =>
-  parts.flatMap(({ reply }) => (reply?.type === 'changed' ? reply.changes : []));
+const changesIn = ({ parts }: DecodedCall) => parts.flatMap(changesOf);
 
 /** True if `a` acquired the lock before `b`. Tokens may be wrong, so they decide only if the calls overlap. */
 function precedes(a: Holder, b: Holder): boolean {
@@ -331,8 +339,9 @@ class LockLoss {
       if (guard !== undefined && !isRelease) return [];
       return operationsOf(part).flatMap(([operation, reply]) => {
         const verb = WRITE_VERBS[operation.type];
-        const hasMissed = reply?.type === 'notDeleted' || reply?.type === 'notFound';
-        if (operation.key !== key || verb === undefined || hasMissed) return [];
+        const isOfKey =
+          'key' in operation ? operation.key === key : key.startsWith(operation.prefix);
+        if (!isOfKey || verb === undefined || !hasEffect(operation, reply)) return [];
         const text = `${call.client} ${isRelease ? 'released it' : `${verb} the key`}`;
         return { call, text, isRelease };
       });
@@ -345,6 +354,8 @@ class LockLoss {
 
 const WRITE_VERBS: Readonly<Record<string, string>> = {
   delete: 'deleted',
+  deletePrefix: 'deleted a prefix of',
   set: 'overwrote',
+  expireAt: 'set a deadline for',
   expire: 'changed the time to live of',
 };
