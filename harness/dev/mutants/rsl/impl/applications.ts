@@ -170,6 +170,7 @@ const forApplication = (
 
 const STORE = 'impl/store/machine/store.ts';
 const OPERATIONS = 'impl/store/machine/storeOperations.ts';
+const KEYSPACE = 'impl/store/machine/keyspace.ts';
 const STORE_SNAPSHOT = 'impl/store/machine/storeSnapshot.ts';
 const TIME = 'impl/store/machine/storeTime.ts';
 const PAGES = 'impl/apps/pagedMap.ts';
@@ -276,6 +277,28 @@ export const store: readonly ServiceMutant[] = [
       ),
     ],
   },
+  ...bugsIn(KEYSPACE, killedBy([REPLY, STATE, SNAPSHOT, RESTORED], {}, ALONE), {
+    'store: gives all keys of a transaction one revision': [
+      ' + (this.uncommitted?.count ?? 0) + 1',
+      ' + 1',
+    ],
+    'store: does not count the removal of a timer': [
+      '    this.#countTimerChange(key, value);\n    return true;',
+      '    return true;',
+    ],
+    'store: ends a commit after each change': ['changes.revision > this.committed', 'false'],
+    'store: keeps the timers of a deleted prefix': [
+      'this.time.size + this.queues.size > 0 ?',
+      'this.queues.size > 0 ?',
+    ],
+  }),
+  ...bugsIn(OPERATIONS, killedBy([REPLY, STATE, SNAPSHOT, RESTORED], {}, ALONE), {
+    'store: accepts a later revision in a condition': [
+      '?.revision === condition.revision',
+      '?.revision <= condition.revision',
+    ],
+    'store: leaves a prefix deleted when its transaction fails': ['undoLog?.push(deleted);', ''],
+  }),
   ...bugsIn(FIELDS, killedBy(REPLY, {}, ALONE), {
     'store: treats equal values of a megabyte as different': [
       "(typeof a !== 'string' || typeof b !== 'string')",
