@@ -161,6 +161,36 @@ export const STORE_BUGS = {
   },
 } as const satisfies Readonly<Record<string, Patch>>;
 
+/** Bugs in the store's client that only the lock clients meet. */
+export const RECIPE_BUGS = {
+  'a cache publishes half of a commit': {
+    file: 'impl/store/client/prefixFollower.ts',
+    find: 'for (const change of changes) this.#apply(change);',
+    replace:
+      'for (const change of changes) { this.#apply(change); this.#revision = change.revision; this.#publishIfComplete(); await new Promise(setImmediate); }',
+  },
+  'a commit ends with its reply': {
+    file: WATCH,
+    find: 'open !== undefined && open.revision <= reply.revision',
+    replace: 'open !== undefined',
+  },
+  'a cache publishes its list before its watch has caught up': {
+    file: 'impl/store/client/prefixFollower.ts',
+    find: 'if (!(await this.#reaches(await store.revision(this.#options)))) return;',
+    replace: '',
+  },
+  'a write ignores its lock': {
+    file: 'impl/store/client/storeClient.ts',
+    find: 'lock === undefined ? unfenced : fenced(unfenced, lock)',
+    replace: 'unfenced',
+  },
+  'a write checks its lock only before it is sent': {
+    file: 'impl/store/client/storeClient.ts',
+    find: 'conditions: [...transaction.conditions, condition],',
+    replace: '',
+  },
+} as const satisfies Readonly<Record<string, Patch>>;
+
 /** Bugs that need a small limit, an aimed fault, a power cut after a command, or a rebuilt service. */
 export const RARE_BUGS = {
   'a snapshot that is written in parts loses a byte': {

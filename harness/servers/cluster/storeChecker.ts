@@ -4,7 +4,7 @@
  * `ServerChecker` checks that the requests of key clients and lock clients are linearizable. After a run, this subclass
  * also checks:
  *
- * - *lock clients*, which use locks and watches, against `locks/properties.ts`. During the run, `checkStep` and
+ * - *lock clients*, which use locks, watches and caches, against `locks/properties.ts`. During the run, `checkStep` and
  *   `onOutput` record their calls, the faults and the elections in `timeline`;
  * - *session clients*, which use Redis commands, transactions and users, against the model in `sessions/`;
  * - *ticks*, the requests with which the leader advances the store's time: none may come early.
@@ -68,6 +68,7 @@ export class StoreChecker extends ServerChecker {
     super.onOutput(step, output);
     const { program, time } = step;
     if (eventIn(output)?.type === 'leads') this.timeline.elections.push(time);
+    if (output.type === 'observed') this.timeline.log.add(Object(output.value));
     if (output.type === 'reply') this.#evaluateAfterTaskGoals(`${program} ${output.text}`);
     if (!('call' in output) || CLIENTS[program] !== 'locks') return;
     const name = `${program} ${output.call}`;

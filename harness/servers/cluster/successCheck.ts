@@ -24,10 +24,10 @@ const SUCCEEDS = 'a call succeeds while nothing is wrong';
 const IS_PROMPT = 'a call takes a few round trips and flushes while nothing is wrong';
 
 /** Operations that are not checked: tasks and probes repeat other calls, and the rest are parts of a larger call. */
-const UNCOUNTED = ['task', 'backup', 'probe', 'message', 'see', 'isHeld'];
+const UNCOUNTED = ['task', 'backup', 'probe', 'message', 'see', 'commit', 'look', 'isHeld'];
 
 /** These wait for other clients, or make many requests. They have only the deadline of `deadlines.ts`. */
-const UNTIMED = ['lock', 'watch', 'bulk', 'export'];
+const UNTIMED = ['lock', 'watch', 'cache', 'bulk', 'export'];
 
 /** A server delays the reply to a wrong password, and a client that pings does not read for a while. */
 const UNTIMED_COMMANDS = ['AUTH', 'PING'];

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { PatchedBuild } from '../../../dist/harness/dev/mutants/patchedBuild.js';
-import { STORE_BUGS } from '../../dev/testing/serverBugs.ts';
+import { RECIPE_BUGS, STORE_BUGS } from '../../dev/testing/serverBugs.ts';
 import { behavioursOf, run } from '../../programs/behaviour.ts';
 import { stopWorld } from '../../programs/worldThread.ts';
 import { Random } from '../../simulator/random.ts';
@@ -109,6 +109,48 @@ test.for([
     for (let seed = 0; seed < 200 && !violation; seed++)
       ({ violation } = run(programs, randomLockScenario(new Random(seed)), seed, undefined));
     expect(violation?.message).toMatch(expected);
+  });
+});
+
+const hasCall = ({ calls }, op) => calls.some(({ library }) => library?.op === op);
+const hasCache = (scenario) => hasCall(scenario, 'cache');
+const cachesPairs = (scenario) => hasCache(scenario) && hasCall(scenario, 'pair');
+const pausesHolder = ({ calls, faults }) =>
+  calls.some(
+    ({ client, library }) =>
+      library?.isFencing
+      && faults.some(({ kind, program }) => kind === 'pause' && program === client),
+  );
+
+const TORN = /a cache shows only states that the store has had\s+client\d.*: look .* at revision/;
+const UNFENCED = /takes effect only while the lock is held\s+(client\d).*: lock .*\s+\1.*: fence/;
+
+/** For each bug, the scenarios that can show it, and the violation. */
+const RECIPE_TRIALS = {
+  'a cache publishes half of a commit': [cachesPairs, TORN],
+  'a commit ends with its reply': [
+    (scenario) => cachesPairs(scenario) && scenario.setup.limits.rangeEntries === 1,
+    /a cache shows only states|yields all changes of a request at once/,
+  ],
+  'a cache publishes its list before its watch has caught up': [hasCache, TORN],
+  'a write ignores its lock': [pausesHolder, UNFENCED],
+  'a write checks its lock only before it is sent': [pausesHolder, UNFENCED],
+};
+
+test.for(Object.entries(RECIPE_BUGS))('lock clients detect the bug: %s', ([name, patch]) => {
+  const [isSuitable, expected] = RECIPE_TRIALS[name];
+  const client = new PatchedBuild('harness/servers/cluster/scripts/lockClient.js');
+  return client.with([patch], async (url) => {
+    const programs = coordinationPrograms({ [`${SHARED}/lockClient`]: fileURLToPath(url) });
+    for (let seed = 0; seed < 1_000; seed++) {
+      const scenario = randomLockScenario(new Random(seed));
+      const violation = isSuitable(scenario) && run(programs, scenario, seed, undefined).violation;
+      if (!violation) continue;
+      expect(violation.message).toMatch(expected);
+      expect(run(coordinationPrograms(), scenario, seed, undefined).violation).toBeUndefined();
+      return;
+    }
+    expect.unreachable('no behaviour showed the bug');
   });
 });
 

@@ -39,6 +39,9 @@ const LIMITS_IN_FOCUS: Partial<Record<Focus, RegExp>> = {
   listen: /^(?:resp(?:InFlight|Expected|Library)|backlog|unsent|change|range|forgotten|catchUpMs)/,
 };
 
+/** These split lists and commits into pages, and make caches read long values or list again. */
+const PAGE_LIMITS = COMMON_LIMITS.filter(({ name }) => /^(?:change|range)/.test(name));
+
 const REJECTING_LIMITS = limitsIn(['rejections']);
 
 export function randomScenario(
@@ -80,8 +83,11 @@ const randomLatency = (random: Random): number => random.pick([1, 2, 5]);
 
 function randomLockSetup(random: Random): Setup {
   // Deadlines are checked only if no limit slows the servers.
-  const limits = random.happens(0.25)
-    ? randomLimits(random, COMMON_LIMITS)
+  const limits = random.happens(0.4)
+    ? {
+        ...(random.happens(0.6) && randomLimits(random, COMMON_LIMITS)),
+        ...randomLimits(random, PAGE_LIMITS, 0.5),
+      }
     : random.pick<SmallLimits>([{}, { changesBytes: 400 }, { changesBytes: SMALL_CHANGES_BYTES }]);
   const login = random.happens(0.4) ? 'users' : 'none';
   return { servers: SERVERS.length, login, data: random.happens(0.3), limits };

@@ -47,9 +47,13 @@ export const RANGE_BYTES = new Limit(1024 * 1024, {
   goal: 'a page of changes has all the bytes that it may have',
 });
 
-export const CHANGE_KEPT = new Tap<[change: Pick<ChangeMessage, 'type' | 'revision' | 'key'>]>(
-  'changeKept',
-);
+export const CHANGE_KEPT = new Tap<
+  [
+    change: Pick<ChangeMessage, 'type' | 'revision' | 'key'> & { value?: StoredValue },
+    isLater?: boolean,
+    longValue?: StoredValue,
+  ]
+>('changeKept');
 export const REVISIONS_SKIPPED = new Tap<[from: number, to: number]>('revisionsSkipped');
 
 /** The key of a forgotten change is truncated to this length. */
@@ -112,7 +116,7 @@ export class StoreChanges {
     const revision = this.revision + 1;
     if (typeof effect === 'string') this.keep({ type: effect, revision, key }, isLater);
     else if (CHANGED_VALUE_BYTES.hitIf(effect.value.length > this.#limits.changedValueBytes))
-      this.keep({ type: 'setLong', revision, key }, isLater);
+      this.keep({ type: 'setLong', revision, key }, isLater, effect.value);
     else this.keep({ type: 'set', revision, key, value: effect.value.toString('latin1') }, isLater);
   }
 
@@ -129,9 +133,9 @@ export class StoreChanges {
     this.#bytes = 0;
   }
 
-  /** Appends the next change. */
-  keep(change: ChangeMessage, isLater: boolean): void {
-    CHANGE_KEPT.emit(change);
+  /** Appends the next change. `longValue` is only for the tap. */
+  keep(change: ChangeMessage, isLater: boolean, longValue?: StoredValue): void {
+    CHANGE_KEPT.emit(change, isLater, longValue);
     const { type, key } = change;
     const value = type === 'set' ? change.value : undefined;
     this.#queue.push(type, key, value, isLater);

@@ -1,6 +1,6 @@
 /** # Coverage goals of the lock clients */
 import type { FaultKind } from '../../../programs/scenario.ts';
-import { DENIED, FORGOTTEN, GAVE_UP, type LibraryCall, OUTAGE_MS } from './calls.ts';
+import { DENIED, FORGOTTEN, GAVE_UP, type LibraryCall, LOCK_LOST, OUTAGE_MS } from './calls.ts';
 import { isAcquired } from './properties.ts';
 import type { ObservedCall, Timeline } from './timeline.ts';
 
@@ -50,6 +50,25 @@ export const LOCK_GOALS: Readonly<Record<string, Goal>> = {
     ...returns('isHeld', false),
     needs: ['pause', 'partition', 'cut'],
   },
+  'a write with a lock is executed': returns('fence', undefined),
+  'a former holder tries to write': {
+    ...returns('fence', LOCK_LOST),
+    needs: ['pause', 'partition', 'cut'],
+  },
+  'a revision is replaced between a read and its write': returns('swap', false),
+  'a prefix of several keys is deleted': {
+    isMet: (timeline) => timeline.callsOf('deletePrefix').some(({ reply }) => Number(reply) > 1),
+  },
+  'a watch yields several changes at once': {
+    isMet: (timeline) =>
+      timeline.callsOf('commit').some(({ commit }) => Number(commit?.changes.length) > 1),
+  },
+  'a cache shows several keys': {
+    isMet: (timeline) =>
+      timeline.callsOf('look').some(({ state }) => Number(state?.entries.length) > 1),
+  },
+  'a cache is denied': returns('cache', DENIED),
+  'the connections of a cache are reset': strikes('reset', 'cache'),
   'a watch yields an expiry': returns('see', 'expired'),
   'a watch ends because changes are forgotten': returns('watch', FORGOTTEN),
   'a watch is denied': returns('watch', DENIED),

@@ -18,10 +18,36 @@ const isHeld = (start, reply) => call('isHeld', 'lock/1', start, { id: 1, reply 
 const grant = (access) => call('grant', 'a/', 0, { client: 'admin', user: 'client1', access });
 const SET = call('set', 'a/1', 100, { client: 'client2', value: 'v', ttl: 50 });
 const see = (start) => call('see', 'a/1', start, { id: 1, value: 'v' });
+const look = (start, revision, entries, caughtUpTo?) =>
+  call('look', 'a/', start, { id: 1, state: { revision, entries, caughtUpTo } });
+
+/** A lock is taken and expires, with a write of its holder before and after. Then a transaction sets two keys. */
+const CHANGES = [
+  ['set', 'lock/1'],
+  ['set', 'lock/1.data', 'early'],
+  ['expired', 'lock/1'],
+  ['set', 'lock/1.data', 'late'],
+  ['set', 'a/1', 'v'],
+  ['set', 'a/2', 'v', true],
+];
+const BOTH = [
+  ['a/1', 'v', 5],
+  ['a/2', 'v', 6],
+];
 
 /** For each property, calls that violate it if `bad` is true, and no property otherwise. */
 const EXAMPLES = {
   'one holder at a time': (bad) => [lock(1, 0), isHeld(bad ? 30 : 10, true), lock(2, 20)],
+  'only while the lock is held': (bad) => [
+    lock(1, 0),
+    call('fence', 'lock/1', 10, { id: 1, value: bad ? 'late' : 'early' }),
+  ],
+  'only states': (bad) => [look(0, 6, bad ? BOTH.slice(0, 1) : BOTH)],
+  'never goes back': (bad) => [look(0, 6, BOTH), bad ? look(10, 4, []) : look(10, 6, BOTH)],
+  'has caught up': (bad) => [look(0, 1, [], bad ? 5 : 4)],
+  'all changes of a request': (bad) => [
+    call('commit', 'a/', 0, { commit: { revision: 6, changes: bad ? [6] : [5, 6] } }),
+  ],
   'the value of the holder': (bad) => [
     lock(1, 0),
     call('holder', 'lock/1', 10, { reply: bad ? undefined : 'v1' }),
@@ -75,6 +101,13 @@ function violatedBy(
     now: Math.max(900, ...calls.map(({ end }) => end)),
     packets: new Map([['busy', 500]]),
   });
+  for (const [index, [type, key, value, isLater]] of CHANGES.entries())
+    timeline.log.add({
+      type: 'executed',
+      change: { revision: index + 1, type, key },
+      value,
+      isLater,
+    });
   return Object.keys(PROPERTIES).filter((name) => [...PROPERTIES[name](timeline)].length > 0);
 }
 
@@ -83,6 +116,15 @@ const exampleOf = (name) => Object.entries(EXAMPLES).find(([part]) => name.inclu
 test.for(Object.keys(PROPERTIES))('tells a violation from a near miss: %s', (name) => {
   expect(violatedBy(exampleOf(name)(true))).toEqual([name]);
   expect(violatedBy(exampleOf(name)(false))).toEqual([]);
+});
+
+test.for([
+  ['half of a transaction at its own revision', look(0, 5, BOTH.slice(0, 1))],
+  ['a later state than its revision', look(0, 4, BOTH)],
+  ['a wrong value', look(0, 6, BOTH.with(1, ['a/2', 'w', 6]))],
+  ['a wrong revision', look(0, 6, BOTH.with(1, ['a/2', 'v', 5]))],
+])('a cache must not show %s', ([, shown]) => {
+  expect(violatedBy([shown])).toEqual(['a cache shows only states that the store has had']);
 });
 
 test.for(Object.keys(TIMELINESS))(

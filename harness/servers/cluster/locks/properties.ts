@@ -3,20 +3,26 @@
  *
  * Each property is a generator, named by its clause, that yields the calls of each counterexample, with the offending
  * one last. It reads the library calls of `calls.ts`, and shares no code with the store. Besides the scheduled calls,
- * `see` is a change that a watch has yielded, and `isHeld` is a holder's check of its lock. Both have the `id` of their
- * watch or lock. A successful lock call returns its token, a number.
+ * `see` is a change that a watch has yielded, `commit` a whole transaction, and `look` a state that a cache has shown.
+ * `isHeld` is a holder's check of its lock, and `fence` its write with the lock. All have the `id` of their watch, cache
+ * or lock. A successful lock call returns its token, a number.
  */
 import type { Access } from '../../../../impl/store/users.ts';
 import {
   AREAS,
+  type CacheState,
   DENIED,
   DRIFT_PERCENT,
   FORGOTTEN,
   GAVE_UP,
+  guardedKey,
   IDLE_PREFIX,
+  LOCK_LOST,
   OUTAGE_MS,
+  OUTDATED,
   READS,
   ROOT,
+  SETS,
   SMALL_CHANGES_BYTES,
   WRITES,
 } from './calls.ts';
@@ -46,7 +52,7 @@ const SLOWEST = 1 / (1 - DRIFT_PERCENT / 100);
 const PACKETS = { atStart: 40, perCall: 4, perMs: 0.03 };
 
 const hasSucceeded = ({ isAnswered, reply }: ObservedCall): boolean =>
-  isAnswered && reply !== DENIED && reply !== GAVE_UP;
+  isAnswered && reply !== DENIED && reply !== GAVE_UP && reply !== OUTDATED;
 
 const hasWritten = (call: ObservedCall): boolean => hasSucceeded(call) && call.reply !== false;
 
@@ -56,9 +62,7 @@ const locksOf = (timeline: Timeline, name: string) =>
   timeline.callsOf('lock', 'tryLock').filter(({ key }) => key === name);
 
 const writeOf = (timeline: Timeline, key: string, value: unknown) =>
-  timeline
-    .callsOf('set', 'create', 'move')
-    .find((each) => each.key === key && each.value === value);
+  timeline.callsOf(...SETS).find((each) => each.key === key && each.value === value);
 
 /** The changes of a client's rights that concern a key or a prefix, and began by `end`. */
 const grantsFor = (timeline: Timeline, { client, key, end }: ObservedCall) =>
@@ -78,7 +82,7 @@ function accessesDuring(timeline: Timeline, call: ObservedCall): readonly Access
 }
 
 const permits = ({ op }: ObservedCall, access: Access): boolean =>
-  access === 'write' || (access === 'read' && [...READS, 'watch', 'see'].includes(op));
+  access === 'write' || (access === 'read' && [...READS, 'watch', 'see', 'cache'].includes(op));
 
 /** True if neither a fault nor a change of rights has affected the call by `time`. */
 const isUndisturbed = (timeline: Timeline, call: ObservedCall, time: number): boolean =>
@@ -102,10 +106,10 @@ function* unseenWrites(timeline: Timeline, allowedMs: (client: string) => number
     const seen = timeline.callsOf('see').filter(({ id }) => id === watch.id);
     const since = watch.start + timeline.promptMs;
     if (!timeline.isCalm(watch.client, since)) continue;
-    for (const write of timeline.callsOf('set', 'create', 'move').filter(hasWritten)) {
+    for (const write of timeline.callsOf(...SETS).filter(hasWritten)) {
       const due = write.end + allowedMs(watch.client);
       const isWatched =
-        write.key.startsWith(watch.key)
+        (watch.isKey ? write.key === watch.key : write.key.startsWith(watch.key))
         && since < write.start
         && due < Math.min(watch.end, timeline.now);
       if (isWatched && !seen.some(({ value, start }) => value === write.value && start <= due))
@@ -113,6 +117,9 @@ function* unseenWrites(timeline: Timeline, allowedMs: (client: string) => number
     }
   }
 }
+
+const looksOf = (timeline: Timeline) =>
+  timeline.callsOf('look') as readonly (ObservedCall & { readonly state: CacheState })[];
 
 export const SAFETY: Properties = {
   *'a lock has one holder at a time, and each has a higher token'(timeline) {
@@ -122,6 +129,61 @@ export const SAFETY: Properties = {
       for (const other of locks)
         if (other !== own && other.end < check.start && Number(other.reply) >= Number(own.reply))
           yield [own, other, check];
+    }
+  },
+  *'a write with a lock takes effect only while the lock is held'(timeline) {
+    const { log } = timeline;
+    for (const write of timeline.callsOf('fence')) {
+      const lock = locksOf(timeline, write.key).find(({ id }) => id === write.id) as ObservedCall;
+      const change = log
+        .changesOf({ prefix: guardedKey(write.key), isKey: true })
+        .find(({ value }) => value === write.value);
+      if (change === undefined) continue;
+      const ofLock = log.changesOf({ prefix: write.key, isKey: true }, change.revision);
+      const wasLost = ofLock.some(({ revision }) => revision > Number(lock.reply));
+      if (wasLost || write.reply === LOCK_LOST) yield [lock, write];
+    }
+  },
+  *'a cache shows only states that the store has had'(timeline) {
+    const { log } = timeline;
+    const looks = looksOf(timeline);
+    // Keys of older data have the revision of the upgrade, and no key has a lower one.
+    const base = Math.min(...looks.flatMap(({ state }) => state.entries.map((entry) => entry[2])));
+    for (const look of looks) {
+      const { revision, entries } = look.state;
+      const keys = { prefix: look.key };
+      const actual = log.stateAt(keys, revision);
+      const isActual = entries.every(([key, value, shown]) => {
+        const change = actual.get(key);
+        return (
+          change && Math.max(change.revision, base) === shown && (change.value ?? value) === value
+        );
+      });
+      const { changes } = log.commitAt(keys, revision);
+      const isTorn = new Set(changes.map((change) => change.revision <= revision)).size > 1;
+      if (!isActual || entries.length !== actual.size || isTorn) yield [look];
+    }
+  },
+  *'a cache never goes back'(timeline) {
+    for (const looks of Map.groupBy(looksOf(timeline), ({ id }) => id).values())
+      for (const [index, look] of looks.entries()) {
+        const previous = looks[index - 1];
+        if (previous && previous.state.revision > look.state.revision) yield [previous, look];
+      }
+  },
+  *'a cache that has caught up lacks no earlier change'(timeline) {
+    for (const look of looksOf(timeline)) {
+      const { revision, caughtUpTo = 0 } = look.state;
+      const changes = timeline.log.changesOf({ prefix: look.key }, caughtUpTo);
+      if (changes.some((change) => change.revision > revision)) yield [look];
+    }
+  },
+  *'a watch of transactions yields all changes of a request at once'(timeline) {
+    for (const call of timeline.callsOf('commit')) {
+      const { key: prefix, isKey = false, commit } = call;
+      const { last, changes } = timeline.log.commitAt({ prefix, isKey }, commit?.revision ?? 0);
+      const expected = changes.map(({ revision }) => revision);
+      if (last !== commit?.revision || expected.join() !== commit.changes.join()) yield [call];
     }
   },
   *'holder() returns the value of the holder'(timeline) {
@@ -226,7 +288,9 @@ export const TIMELINESS: Properties = {
   },
   *'a client that waits sends few packets'(timeline) {
     for (const [client, packets] of timeline.packets) {
-      const waits = timeline.callsOf('lock', 'watch').filter((call) => call.client === client);
+      const waits = timeline
+        .callsOf('lock', 'watch', 'cache')
+        .filter((call) => call.client === client);
       const waitedMs = waits.reduce(
         (sum, { start, end }) => sum + Math.min(end, timeline.now) - start,
         0,

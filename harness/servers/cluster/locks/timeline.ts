@@ -2,6 +2,7 @@
 import type { Fault } from '../../../programs/scenario.ts';
 import type { ServerScenario } from '../scenario.ts';
 import { HEARTBEAT_MS, type LibraryCall } from './calls.ts';
+import { StoreLog } from './storeLog.ts';
 
 export interface ObservedCall extends LibraryCall {
   readonly client: string;
@@ -24,6 +25,7 @@ export class Timeline {
   /** In order of their start. */
   readonly calls: ObservedCall[] = [];
   readonly faults: Fault[] = [];
+  readonly log = new StoreLog();
   /** When a server became the leader. */
   readonly elections: number[] = [];
   /** How many packets each machine has sent. */

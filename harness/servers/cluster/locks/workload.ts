@@ -48,8 +48,8 @@ const CLIENT_FAULTS = [
 ] as const;
 export const LOCK_FAULTS: readonly FaultKind[] = [...CLIENT_FAULTS, 'partition', 'stop', 'stop'];
 
-/** The history of a store has the pages of a listing, and its model knows only their default size. */
-const UNSUPPORTED_LIMITS = ['rangeEntries', 'rangeBytes', 'storeBytes'];
+/** The lock clients do not expect a full store. */
+const UNSUPPORTED_LIMITS = ['storeBytes'];
 
 /** Two clients contend for a lock. From three on, the order of its queue matters. */
 const CLIENT_COUNTS = [2, 3, 3, 4];
@@ -72,9 +72,9 @@ export function withLockClients(
     ...(isolated ? isolated.drafts : []),
     ...randomDrafts(random, { ...workload, clients, focus, hasUsers }),
   ].sort((a, b) => a.at - b.at);
-  // A watch without a timeout lasts until the end.
+  // A watch or a cache without a timeout lasts until the end.
   const isRepeated = ({ op, timeout }: Draft): boolean =>
-    !isLongLived || op !== 'watch' || timeout !== undefined;
+    !isLongLived || (op !== 'watch' && op !== 'cache') || timeout !== undefined;
   const timed = starts.flatMap((start, index) =>
     drafts
       .filter((draft) => index === 0 || isRepeated(draft))
@@ -126,6 +126,7 @@ const CALL_COUNTS = {
   locks: [4, 7],
   keys: [6, 14],
   watches: [2, 4],
+  caches: [0, 3],
   /** Each fills a small budget for changes, so that a slow watcher falls behind. */
   bulkWrites: [0, 2],
   forgeries: [0, 1],
@@ -136,6 +137,7 @@ const LONG_LIVED_CALL_COUNTS = {
   ...CALL_COUNTS,
   locks: [2, 3],
   keys: [3, 6],
+  caches: [0, 1],
   grants: [0, 2],
 } as const;
 /** The last area holds the locks. */
@@ -173,7 +175,8 @@ function randomDrafts(
   return [
     ...(focus === 'keys' ? [] : some(counts.locks, () => randomLock(random))),
     ...(focus === 'locks' ? [] : some(counts.keys, () => randomKeyCall(random, keys))),
-    ...(focus === 'locks' ? [] : some(counts.watches, () => randomWatch(random, prefixes))),
+    ...(focus === 'locks' ? [] : some(counts.watches, () => randomWatch(random, keys, prefixes))),
+    ...(focus === 'locks' ? [] : some(counts.caches, () => randomCache(random, prefixes))),
     ...some(counts.bulkWrites, () => ({
       op: 'set',
       key: `${ROOT}bulk`,
@@ -205,6 +208,8 @@ const SHORT_LOCK = {
   /** Some clients give up, while their request is in flight or in the queue. */
   timeoutShare: 0.25,
   timeouts: [1, 5, 30, 150],
+  /** These holders write with their lock, for as long as they believe that they hold it. */
+  fencingShare: 0.4,
 };
 
 function randomLockCall(random: Random) {
@@ -217,6 +222,7 @@ function randomLockCall(random: Random) {
     key,
     ttl,
     holdMs: random.pick(SHORT_LOCK.holdTimes),
+    isFencing: random.happens(SHORT_LOCK.fencingShare),
     ...(random.happens(SHORT_LOCK.earlyShare) && { at: random.below(SHORT_LOCK.earlyMs) }),
     ...(random.happens(SHORT_LOCK.timeoutShare) && { timeout: random.pick(SHORT_LOCK.timeouts) }),
   };
@@ -291,7 +297,13 @@ function randomIsolatedHolder(
       : [];
   return {
     drafts: [
-      { ...lock, client: holder, at: 0, holdMs },
+      {
+        ...lock,
+        client: holder,
+        at: 0,
+        holdMs,
+        isFencing: random.happens(SHORT_LOCK.fencingShare),
+      },
       { ...lock, client: waiter, at: waiterAt, holdMs: waiterHoldMs },
     ],
     faults: [
@@ -309,6 +321,9 @@ const KEY_CALL = {
   ttlShare: 0.4,
   /** A key expires at once, among the other calls, after the faults, or long after the burst. */
   ttls: [1, 50, 50, 200, 200, 600, 2_500, 20_000],
+  /** These values are so long that a small limit omits them from their changes. */
+  longShare: 0.3,
+  longBytes: 250,
   /** Rare, because a write with an unknown result makes the history harder to check. */
   timeoutShare: 0.1,
   timeouts: [1, 5, 100],
@@ -321,6 +336,12 @@ function randomKeyCall(random: Random, keys: readonly string[]) {
     'delete',
     'create',
     'move',
+    'pair',
+    'pair',
+    'pair',
+    'swap',
+    'swap',
+    'deletePrefix',
     'expire',
     'persist',
     'ttl',
@@ -332,6 +353,7 @@ function randomKeyCall(random: Random, keys: readonly string[]) {
   return {
     op,
     key: random.pick(keys),
+    ...(random.happens(KEY_CALL.longShare) && { bytes: KEY_CALL.longBytes }),
     ...(isTimed && { ttl: random.pick(KEY_CALL.ttls) }),
     ...(random.happens(KEY_CALL.timeoutShare) && { timeout: random.pick(KEY_CALL.timeouts) }),
   };
@@ -346,13 +368,30 @@ const WATCH = {
   /** Some watches are cancelled, while they start or while they wait. */
   timeoutShare: 0.15,
   timeouts: [1, 30, 150],
+  /** These watch one key, and these whole transactions. */
+  keyShare: 0.2,
+  wholeShare: 0.4,
 };
 
-const randomWatch = (random: Random, prefixes: readonly string[]) => ({
+const randomWatch = (random: Random, keys: readonly string[], prefixes: readonly string[]) => ({
   op: 'watch' as const,
-  key: random.pick(prefixes),
+  ...(random.happens(WATCH.keyShare)
+    ? { key: random.pick(keys), isKey: true }
+    : { key: random.pick(prefixes) }),
+  isWhole: random.happens(WATCH.wholeShare),
   ...(random.happens(WATCH.earlyShare) && { at: 0 }),
   ...(random.happens(WATCH.slowShare) && { holdMs: random.pick(WATCH.timesPerChange) }),
+  ...(random.happens(WATCH.timeoutShare) && { timeout: random.pick(WATCH.timeouts) }),
+});
+
+/** A cache catches up at once, or among later writes. */
+const CATCH_UP_TIMES = [0, 20, 100];
+
+/** A cache opens among the writes, so that they come between its list and its watch. */
+const randomCache = (random: Random, prefixes: readonly string[]) => ({
+  op: 'cache' as const,
+  key: random.pick([ROOT, ...prefixes]),
+  holdMs: random.pick(CATCH_UP_TIMES),
   ...(random.happens(WATCH.timeoutShare) && { timeout: random.pick(WATCH.timeouts) }),
 });
 

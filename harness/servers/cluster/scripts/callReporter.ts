@@ -1,15 +1,27 @@
 /** # Reports the calls of one client to the checker */
 
-import { RequestError } from '../../../../impl/client/errors.ts';
+import { RequestError, ServersOutdatedError } from '../../../../impl/client/errors.ts';
+import { LockLostError } from '../../../../impl/store/client/lock.ts';
 import { OperationFailedError } from '../../../../impl/store/client/storeRequests.ts';
 import { ChangesForgottenError } from '../../../../impl/store/client/storeWatch.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
-import { DENIED, FORGOTTEN, GAVE_UP, type LibraryCall } from '../locks/calls.ts';
+import {
+  type CacheState,
+  DENIED,
+  FORGOTTEN,
+  GAVE_UP,
+  type LibraryCall,
+  LOCK_LOST,
+  OUTDATED,
+} from '../locks/calls.ts';
 import { failureOf } from './script.ts';
 
 const MAX_SHOWN_LENGTH = 24;
 
-const formatCall = ({ op, user, access, key, value, ttl }: LibraryCall): string =>
+const formatState = ({ revision, entries }: CacheState): string =>
+  `at revision ${revision}: {${entries.map(([key, value, at]) => `${key}: ${value.slice(-MAX_SHOWN_LENGTH)} of ${at}`).join(', ')}}`;
+
+const formatCall = ({ op, user, access, key, value, ttl, state, commit }: LibraryCall): string =>
   [
     op,
     user,
@@ -17,15 +29,19 @@ const formatCall = ({ op, user, access, key, value, ttl }: LibraryCall): string 
     key,
     op !== 'message' && value?.slice(0, MAX_SHOWN_LENGTH),
     ttl && `for ${ttl} ms`,
+    state && formatState(state),
+    commit && `at revision ${commit.revision}, with the changes ${commit.changes.join(', ')}`,
   ]
     .filter(Boolean)
     .join(' ');
 
 export class CallReporter {
   readonly #shell: Shell;
+  readonly #mayBeOutdated: boolean;
   #count = 0;
 
-  constructor(shell: Shell) {
+  constructor(shell: Shell, mayBeOutdated: boolean) {
+    this.#mayBeOutdated = mayBeOutdated;
     this.#shell = shell;
   }
 
@@ -55,6 +71,8 @@ export class CallReporter {
     const replyFor = (error: unknown): string => {
       if (error instanceof OperationFailedError && error.failure === 'denied') return DENIED;
       if (error instanceof ChangesForgottenError) return FORGOTTEN;
+      if (error instanceof LockLostError && request.op === 'fence') return LOCK_LOST;
+      if (error instanceof ServersOutdatedError && this.#mayBeOutdated) return OUTDATED;
       if (signal?.aborted && (error instanceof RequestError || error === signal.reason))
         return GAVE_UP;
       throw error;

@@ -1,13 +1,14 @@
 /**
  * # The script of a lock client
  *
- * It uses the store's locks, watches and keys, and reports each call for `../locks/properties.ts`. A call starts at its
+ * It uses the store's locks, watches, caches and keys, and reports each call for `../locks/properties.ts`. A call starts at its
  * scheduled time, even if earlier ones are pending. Only the *granter*, which changes the others' rights, waits.
  */
 import { existsSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LockLostError, type StoreLock } from '../../../../impl/store/client/lock.ts';
 import { StoreClient } from '../../../../impl/store/client/storeClient.ts';
+import type { StoreChange, WatchOptions } from '../../../../impl/store/client/storeWatch.ts';
 import { StoreUsers } from '../../../../impl/store/users.ts';
 import { lockCallOf, showLockRequest } from '../../../../refinement/rsl/histories/storeLocks.ts';
 import {
@@ -20,8 +21,9 @@ import type { HistoryWriter } from '../../../histories/writer.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { RecordedStore } from '../../../services/rsl/recordedStore.ts';
 import { type DeployedServiceName, RECOVERY_MS, serviceFile } from '../deployments.ts';
-import { FORGOTTEN, GRANTER, KEYS, type LockAction } from '../locks/calls.ts';
+import { FORGOTTEN, GRANTER, guardedKey, KEYS, type LockAction, SETS } from '../locks/calls.ts';
 import { promptMs } from '../locks/timeline.ts';
+import { useCache } from './cacheUser.ts';
 import { CallReporter } from './callReporter.ts';
 import {
   awaitDeployment,
@@ -57,7 +59,7 @@ export async function main(script: ScriptConfig, shell: Shell): Promise<void> {
   if (existsSync(STARTED_FILE)) return;
   writeFileSync(STARTED_FILE, '');
   await awaitDeployment(script);
-  const reporter = new CallReporter(shell);
+  const reporter = new CallReporter(shell, script.setup.earlier !== undefined);
   let client: Client | undefined;
   const connect = (): Promise<Client> =>
     retryUntilSuccess(() =>
@@ -160,7 +162,16 @@ class Client {
     const signal = timeout === undefined ? undefined : AbortSignal.timeout(timeout);
     if (op === 'lock' || op === 'tryLock') return this.#lock(call, signal);
     if (op === 'watch') return this.#watch(call, signal);
-    const value = ['set', 'create', 'move'].includes(op) ? `v${id}`.padEnd(bytes, '.') : undefined;
+    if (op === 'cache') {
+      const use = {
+        store: this.#store,
+        reporter: this.#reporter,
+        healsAt: this.#script.healsAt,
+        signal,
+      };
+      return this.#reporter.attempt(call, () => useCache(call, use), signal);
+    }
+    const value = SETS.some((each) => each === op) ? `v${id}`.padEnd(bytes, '.') : undefined;
     const startedAt = performance.now();
     const execute = () => this.#execute(call, value ?? '', signal);
     const reply = await this.#reporter.attempt({ ...call, value }, execute, signal);
@@ -183,6 +194,7 @@ class Client {
       case 'holder':
         return (await store[op](key, options))?.toString();
       case 'delete':
+      case 'deletePrefix':
       case 'persist':
       case 'ttl':
         return store[op](key, options);
@@ -190,13 +202,17 @@ class Client {
         return store.set(key, value, options);
       case 'create':
         return store.compareAndSet(key, undefined, value, options);
+      case 'swap':
+        return store.compareAndSet(key, await store.read(key, options), value, options);
       case 'expire':
         return store.expire(key, ttl ?? 1, options);
-      case 'move': {
-        const operations = [
-          { type: 'delete', key: `${key}0` },
-          { type: 'set', key, value },
-        ] as const;
+      case 'move':
+      case 'pair': {
+        const other =
+          op === 'move'
+            ? ({ type: 'delete', key: `${key}0` } as const)
+            : ({ type: 'set', key: `${key}~`, value } as const);
+        const operations = [other, { type: 'set', key, value }] as const;
         return (await store.transaction({ operations }, options)).holds;
       }
       case 'list': {
@@ -243,23 +259,36 @@ class Client {
     const until = performance.now() + holdMs;
     const lost = lock.signal;
     const isHeld = () => this.#reporter.record({ op: 'isHeld', key, id }, () => lock.isHeld);
-    while ((await isHeld()) && performance.now() < until)
+    let writes = 0;
+    let writing: Promise<unknown> | undefined;
+    const write = async (): Promise<void> => {
+      const fence = { op: 'fence', key, id, value: `${value}-${++writes}` } as const;
+      await this.#reporter.attempt(fence, () =>
+        this.#store.set(guardedKey(key), fence.value, { lock }),
+      );
+      writing = undefined;
+    };
+    while ((await isHeld()) && performance.now() < until) {
       await sleep(Math.min(holdMs, HOLDER_CHECK_MS));
+      // The holder may have been paused since its check.
+      if (call.isFencing) writing ??= write();
+    }
     // Releasing a lost lock must not affect its next holder.
     await this.#reporter.attempt({ op: 'release', key, id }, () => lock.release());
     this.#reporter.require(
       lost.reason instanceof LockLostError,
       'the signal of a released lock is aborted',
     );
+    await writing;
   }
 
   /** Watches until `signal` aborts or, without one, until it has seen a write that it makes after the last fault. */
   async #watch(call: PlannedCall, signal?: AbortSignal): Promise<void> {
-    const { key: prefix, id, holdMs } = call;
+    const { key: watched, id, holdMs, isKey } = call;
     const { healsAt } = this.#script;
-    const lastKey = `${prefix}end${id}`;
+    const lastKey = isKey ? watched : `${watched}end${id}`;
     const stop = new AbortController();
-    const options = { prefix, signal: signal ?? stop.signal };
+    const options = { [isKey ? 'key' : 'prefix']: watched, signal: signal ?? stop.signal };
     let lastWrite: Promise<void> | undefined;
     let hasSentLastWrite = false;
     const writeLast = async (): Promise<void> => {
@@ -273,12 +302,12 @@ class Client {
       // A watch that starts after the last write might never see it.
       if (hasSentLastWrite) return;
       if (signal === undefined) lastWrite ??= writeLast();
-      for await (const { type, key, value } of this.#store.watch({ ...options, since })) {
+      for await (const { type, key, value } of this.#changes(call, { ...options, since })) {
         await this.#reporter.record(
           { op: 'see', key: `${key}`, value: value?.toString(), id },
           () => type,
         );
-        if (`${key}` === lastKey) return;
+        if (`${value}` === `v${id}`) return;
         if (holdMs) await sleep(holdMs);
       }
       this.#reporter.require(
@@ -289,5 +318,15 @@ class Client {
     // Starts the watch again whenever it has fallen behind the changes that the store keeps.
     while ((await this.#reporter.attempt(call, watch, signal)) === FORGOTTEN);
     await lastWrite;
+  }
+
+  async *#changes(call: PlannedCall, options: WatchOptions): AsyncGenerator<StoreChange> {
+    const { key, id, isKey, isWhole } = call;
+    if (!isWhole) return yield* this.#store.watch(options);
+    for await (const { revision, changes } of this.#store.watchTransactions(options)) {
+      const commit = { revision, changes: changes.map((change) => change.revision) };
+      await this.#reporter.record({ op: 'commit', key, id, isKey, commit }, () => {});
+      yield* changes;
+    }
   }
 }

@@ -33,6 +33,7 @@ import type { SmallLimits } from '../../../simulator/smallLimits.ts';
 import { ServerView } from '../audit/serverView.ts';
 import { failIfAny } from '../audit/verdicts.ts';
 import { NEW_FILE } from '../deployments.ts';
+import { ROOT, withoutPadding } from '../locks/calls.ts';
 import { observe } from '../observe.ts';
 import { TICK } from '../tickCheck.ts';
 import { reportStates } from '../twins/agreement.ts';
@@ -50,7 +51,7 @@ export interface ProbeConfig {
   readonly twins: 'none' | 'services' | 'hosts';
   /** The main module of the last release. Its hosts get no twins, because those are built from this code. */
   readonly lastRelease?: string | undefined;
-  /** Whether replicas report their changes, for `../sessions/linearize.ts`. */
+  /** Whether replicas report their changes, for `../sessions/linearize.ts` and `../locks/storeLog.ts`. */
   readonly reportsChanges: boolean;
   /** True if the service is not deterministic. */
   readonly mayDiverge?: boolean;
@@ -208,9 +209,16 @@ class Listener implements ProbeListener {
 
   /** No client could collect these changes, since a store with a small budget forgets some within one request. */
   #reportChanges(): void {
-    this.#on(CHANGE_KEPT, ({ revision, type, key }) => {
+    this.#on(CHANGE_KEPT, (kept, isLater, longValue = kept.value) => {
+      const { revision, type, key } = kept;
       const change = { revision, type: type === 'setLong' ? 'set' : type, key } as const;
-      observe(this.#shell, { type: 'executed', change });
+      const text = key.startsWith(ROOT) ? longValue?.toString('latin1') : undefined;
+      observe(this.#shell, {
+        type: 'executed',
+        change,
+        value: text && withoutPadding(text),
+        isLater,
+      });
     });
     this.#on(REVISIONS_SKIPPED, (from, to) => observe(this.#shell, { type: 'skipped', from, to }));
     this.#on(UNNUMBERED_WRITE, (key, value) =>

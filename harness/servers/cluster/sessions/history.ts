@@ -70,7 +70,13 @@ export type UnnumberedChange = Pick<Change, 'key' | 'value'>;
 
 /** What programs observe outside calls. */
 export type SessionEvent =
-  | { readonly type: 'executed'; readonly change: Change }
+  /** `value` and `isLater` are for `../locks/storeLog.ts`. */
+  | {
+      readonly type: 'executed';
+      readonly change: Change;
+      readonly value?: string | undefined;
+      readonly isLater?: boolean | undefined;
+    }
   /** A restored store continues at a higher revision. */
   | { readonly type: 'skipped'; readonly from: number; readonly to: number }
   | ({ readonly type: 'unnumbered' } & UnnumberedChange)
