@@ -264,7 +264,7 @@ export const store: readonly ServiceMutant[] = [
     ...killedBy(REPLY, {}, ALONE),
     name: 'store: does not count restored timers that run',
     patches: [
-      patch(STORE, '  get version()', '  uncounted = 0;\n  get version()'),
+      patch(STORE, '  version = 1;', '  version = 1;\n  uncounted = 0;'),
       patch(
         STORE,
         'expiring = this.time.size;',
