@@ -1,5 +1,5 @@
 // @module-tag deep
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, describe, expect, test } from 'vitest';
 import { compile } from '../../models/compile/compile.ts';
 import { openSolver } from '../smt/solver.ts';
 import { proveParameterized } from './induction.ts';
@@ -175,6 +175,50 @@ test('provenance shows that a host has not seen itself, also for a fixed number'
   expect(await prove(parts, { isBrief: true })).toMatchObject({ cause: 'solver' });
   expect(await prove(parts)).toMatchObject({ verdict: 'proved', leastHosts: 1 });
   expect(await prove(parts, { hosts: 3 })).toMatchObject({ verdict: 'proved' });
+});
+
+describe('an invariant that is derived', () => {
+  /** Each number is sent on, increased by a step that may depend on the number of hosts. */
+  const relay = (stepOf: (hosts: readonly string[]) => number, parts: object) => ({
+    messages: { ping: { n: 'number', isBad: 'boolean' }, stop: { n: 'number' } },
+    actions: {
+      call: ({ me, send }) => send(me, { type: 'ping', n: 0, isBad: false }),
+      halt: ({ me, send }) => send(me, { type: 'stop', n: 0 }),
+    },
+    on: {
+      ping({ me, hosts, message: { n }, send }) {
+        send(me, { type: 'ping', n: n + stepOf(hosts), isBad: hosts.length > 9 });
+      },
+      stop() {},
+    },
+    ...parts,
+  });
+  const isGood = ({ msg }) => msg.type !== 'ping' || !msg.isBad;
+
+  test('does not follow from another that follows from it', async () => {
+    const packetInvariants = { one: isGood, another: (packet) => isGood(packet) };
+    const { message } = await prove(relay(() => 1, { packetInvariants }));
+    expect(message).toContain('no proof of "another" for `ping`');
+  });
+
+  test.each([
+    ['rises', () => 1],
+    ['stays', () => 0],
+    ['falls', (hosts) => (hosts.length > 9 ? -1 : 0)],
+  ])('does not follow from itself if the measure %s', async (_, stepOf) => {
+    const later = (a, b) => b.msg.type !== 'stop' || a.msg.n < b.msg.n - 5 || isGood(a);
+    const greater = (a, b) => a.msg.n < b.msg.n || isGood(a);
+    for (const holds of [later, greater])
+      expect((await prove(relay(stepOf, { pairInvariants: { holds } }))).message).toContain(
+        'no proof of "holds"',
+      );
+  });
+
+  test('must still hold of the packets of strangers', async () => {
+    const packetInvariants = { small: ({ msg }) => msg.type !== 'stop' || msg.n !== 123_456 };
+    const parts = { packetInvariants, strangers: true, on: { ping() {}, stop() {} } };
+    expect((await prove(relay(() => 1, parts))).message).toContain('no proof of "small"');
+  });
 });
 
 test('a proof begins at the number of hosts that the code needs', async () => {

@@ -37,11 +37,12 @@ import {
   type Subject,
 } from '../systems/subject.ts';
 import { runUnproved } from '../systems/symbolicProgram.ts';
+import { discharge } from './discharge.ts';
 import { type Extent, Hosts, type Settings } from './hosts.ts';
 import { inferInvariants } from './inference/search.ts';
-import { formulasOf, type Invariant } from './invariants.ts';
+import { formulasOf } from './invariants.ts';
 import { Hypothesis, type Obligation } from './obligations.ts';
-import { BRIEF, Prover, STAGES } from './prover.ts';
+import { Prover } from './prover.ts';
 import { type Run, runOf } from './samples.ts';
 import { ParameterizedSystem } from './system.ts';
 import { establishTypes } from './typeProof.ts';
@@ -151,21 +152,6 @@ async function explain(
   );
 }
 
-/** Proves the goals of the description, and that each step keeps the inferred invariants. */
-async function discharge(
-  prover: Prover,
-  lemmas: readonly Invariant[],
-  isBrief = false,
-): Promise<Undecided | undefined> {
-  for (const obligation of prover.hypothesis.obligations) {
-    for (const goal of [...obligation.goals, ...lemmas.map((each) => obligation.keeps(each))]) {
-      if (!(await prover.proves(obligation, goal, lemmas, isBrief ? [BRIEF] : STAGES)))
-        return explain(prover, obligation, goal);
-    }
-  }
-  return undefined;
-}
-
 /** Returns the conditions that hold in every state and step of the inferred types, whatever the invariants say. */
 async function findTautologies(
   prover: Prover,
@@ -266,8 +252,8 @@ async function prove(
     : [];
   if ('goal' in lemmas) return explain(prover, lemmas.obligation, lemmas.goal, ` ${lemmas.reason}`);
   onProgress?.('proving');
-  const failure = await discharge(prover, lemmas, options.isBrief);
-  if (failure) return failure;
+  const failure = await discharge(prover, lemmas, options.isBrief ? 'brief' : 'deep');
+  if (failure) return explain(prover, failure.obligation, failure.goal);
   requireConstantCaptures(hypothesis, captured);
   const vacuity = findVacuity(hypothesis, subject, reads.values());
   if (vacuity) return vacuity;

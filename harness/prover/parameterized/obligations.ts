@@ -304,6 +304,10 @@ export class Obligation {
     return cached(this.#kept, invariant, () => this.goal(invariant.name, this.after(invariant)));
   }
 
+  isKeeping(invariant: Invariant, goal: Goal): boolean {
+    return this.#kept.get(invariant) === goal;
+  }
+
   /** The packets of clients and strangers must satisfy only the packet invariants of the description. */
   after(invariant: Invariant, applies?: (chosen: readonly Item[]) => Bool): Formulas {
     const { hypothesis, transition, step } = this;

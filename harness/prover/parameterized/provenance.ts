@@ -12,7 +12,20 @@
  * induction may assume.
  */
 import { codeOf } from '../smt/erasure.ts';
-import { and, type Bool, exists, type Int, not, or, substitution, variable } from '../smt/terms.ts';
+import {
+  and,
+  type Bool,
+  exists,
+  forall,
+  type Int,
+  implies,
+  not,
+  or,
+  substitution,
+  subterms,
+  type Term,
+  variable,
+} from '../smt/terms.ts';
 import { all, equalValues, hasKey, hasLength, type Items, valueAt } from '../symbolic/items.ts';
 import { nestingOf, type Type } from '../symbolic/types.ts';
 import {
@@ -45,12 +58,20 @@ interface Event {
   readonly sends: Items;
 }
 
-export class Provenance {
+/** The past of some fields of one host or of all. */
+interface History {
+  readonly fields: readonly Value[];
   readonly formula: Bool;
+}
+
+export class Provenance {
   readonly #choices = new Map<Transition | undefined, readonly Choice[]>();
   readonly #hypothesis: Hypothesis;
   readonly #variables = [variable('number'), variable('number')] as const;
   readonly #events: readonly Event[];
+  /** The initial state, and the past of all packets. */
+  readonly #ofPackets: Bool;
+  readonly #ofFields: readonly History[];
 
   constructor(hypothesis: Hypothesis) {
     const { system } = hypothesis;
@@ -83,7 +104,26 @@ export class Provenance {
           sends,
         };
       });
-    this.formula = this.#explainAll();
+    this.#ofFields = system.hosts.roles.flatMap((role) => this.#ofHosts(role));
+    this.#ofPackets = and(
+      hypothesis.obligations[0].step.isEnabled,
+      all(hypothesis.network.old, (packet) => this.#ofPacket(packet)),
+    );
+  }
+
+  get formula(): Bool {
+    return and(this.#ofPackets, ...this.#ofFields.map(({ formula }) => formula));
+  }
+
+  /** The part about packets, and about the fields that a goal mentions. */
+  about(goal: Bool): Bool {
+    const mentioned = new Set(subterms(goal).map(({ unknown }) => unknown));
+    const isMentioned = ({ unknown }: Term): boolean =>
+      unknown?.read !== undefined && mentioned.has(unknown);
+    const histories = this.#ofFields.filter(({ fields }) =>
+      fields.flatMap(termsOf).some(isMentioned),
+    );
+    return and(this.#ofPackets, ...histories.map(({ formula }) => formula));
   }
 
   get scope(): StepScope {
@@ -94,18 +134,13 @@ export class Provenance {
     return this.#choices.get(transition) ?? [];
   }
 
-  #explainAll(): Bool {
-    const { system, state, obligations, network } = this.#hypothesis;
-    const ofHosts = system.hosts.roles.map((role) =>
-      all(
-        listOf(role, (id) => id),
-        ({ value: id }) => this.#ofState(role, id as Int, state.stateOf(role, id as Int)),
-      ),
-    );
-    return and(
-      obligations[0].step.isEnabled,
-      ...ofHosts,
-      all(network.old, (packet) => this.#ofPacket(packet)),
+  #ofHosts(role: Role): readonly History[] {
+    const { state } = this.#hypothesis;
+    return listOf(role, (id) => id).flatMap(({ variables, guard, value: id }) =>
+      this.#ofState(role, id as Int, state.stateOf(role, id as Int)).map(({ fields, formula }) => ({
+        fields,
+        formula: forall(variables, implies(guard, formula)),
+      })),
     );
   }
 
@@ -142,7 +177,8 @@ export class Provenance {
       const reported = new Set(own.flatMap((item) => termsOf(fieldOf(item, 'msg'))));
       const isReported = (name: string): boolean =>
         termsOf(before.fields[name]).some((term) => term.unknown && reported.has(term));
-      return and(isSent, this.#ofState(role, actor, before, isReported));
+      const histories = this.#ofState(role, actor, before, isReported);
+      return and(isSent, ...histories.map(({ formula }) => formula));
     });
   }
 
@@ -151,7 +187,7 @@ export class Provenance {
     host: Int,
     state: RecordValue,
     isWanted = (_: string): boolean => true,
-  ): Bool {
+  ): readonly History[] {
     const { system, obligations } = this.#hypothesis;
     const first = obligations[0].step.after.stateOf(role, host);
     const type = system.types.hosts[role.index] as Extract<Type, { kind: 'record' }>;
@@ -187,10 +223,16 @@ export class Provenance {
       });
     };
     const keyed = type.fields.flatMap(([name, field]) => (nestingOf(field) === 1 ? name : []));
-    return and(
-      ...[...groups.values()].filter((names) => names.some(isWanted)).map(ofGroup),
-      ...keyed.filter(isWanted).map(ofEntries),
-    );
+    const historyOf = (names: readonly string[], formula: Bool): History => ({
+      fields: names.map((name) => state.fields[name]),
+      formula,
+    });
+    return [
+      ...[...groups.values()]
+        .filter((names) => names.some(isWanted))
+        .map((names) => historyOf(names, ofGroup(names))),
+      ...keyed.filter(isWanted).map((name) => historyOf([name], ofEntries(name))),
+    ];
   }
 }
 

@@ -77,7 +77,7 @@ async function findWiderTypes(prover: Prover): Promise<SystemTypes | undefined> 
   const { roles } = system.hosts;
   for (const obligation of obligations) {
     const keeps = (slots: readonly Slot[]) =>
-      prover.proves(obligation, goalOf(obligation, slots), [], [SHALLOW]);
+      prover.prove({ obligation, goal: goalOf(obligation, slots) }, [], [SHALLOW]);
     const slots = slotsOf(obligation);
     if (await keeps(slots)) continue;
     for (const slot of slots) {

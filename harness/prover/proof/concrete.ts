@@ -136,6 +136,7 @@ export function realSteps(
   subject: Subject,
   situation: Situation,
   select = <T>(all: readonly T[]): readonly T[] => all,
+  global = subject.concrete.embed(situation.state),
 ): readonly RealStep[] {
   const {
     state,
@@ -143,7 +144,6 @@ export function realSteps(
     packet,
     now,
   } = situation;
-  const global = subject.concrete.embed(state);
   const { refinement, states, ghost } = global;
   const complete = (compute: ReturnType<typeof hostSteps>[number]): RealStep => {
     const step = compute();

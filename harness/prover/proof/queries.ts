@@ -1,10 +1,10 @@
 /** # Queries to the solver */
 
 import { createHash } from 'node:crypto';
-import type { Decide } from '../smt/grounding.ts';
 import { Model } from '../smt/model.ts';
 import { approximations, simplifyGoal, withDefinitions } from '../smt/quantifiers.ts';
 import { Script } from '../smt/script.ts';
+import { Session } from '../smt/session.ts';
 import type { Answer, Query, Solver } from '../smt/solver.ts';
 import { and, type Bool, cached, conjuncts, not, or, temporaryTerms } from '../smt/terms.ts';
 import type { Goal } from './obligations.ts';
@@ -80,13 +80,10 @@ export class Queries {
     return new Model((unknown) => values.get(unknown));
   }
 
-  /** Decides a formula without quantifiers. A model has the values of its constants. */
-  async decide(label: string, formula: Bool, purpose: Query['purpose']): ReturnType<Decide> {
-    if (formula === false) return 'unsat';
-    const script = new Script(formula);
+  /** Starts a session about formulas without quantifiers. */
+  open(label: string, purpose: Query['purpose']): Session {
     const effort = Math.ceil(this.#effort * SHORT_ATTEMPT);
-    const answer = await this.#check(label, script, purpose, effort, true);
-    return answer.status === 'sat' ? script.decode(answer.values) : answer.status;
+    return new Session(this.#solver, { label, purpose, effort });
   }
 
   #check(
@@ -94,13 +91,9 @@ export class Queries {
     { text: script, constants }: Script,
     purpose: Query['purpose'],
     effort = this.#effort,
-    wantsValues = purpose === 'counterexample',
   ): Promise<Answer> {
-    const symbols = wantsValues ? [...constants.values()] : [];
-    const key = createHash('sha256')
-      .update(`${purpose} ${effort} ${wantsValues}`)
-      .update(script)
-      .digest('hex');
+    const symbols = purpose === 'counterexample' ? [...constants.values()] : [];
+    const key = createHash('sha256').update(`${purpose} ${effort}`).update(script).digest('hex');
     return cached(this.#answers, key, () =>
       this.#solver.check({ label, script, symbols, purpose, effort }),
     );

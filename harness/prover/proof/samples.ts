@@ -54,7 +54,7 @@ export const pickOne =
   <T>(options: readonly T[]): readonly T[] =>
     options.length > 0 ? [random.pick(options)] : [];
 
-function randomPacket(
+export function randomPacket(
   subject: Subject,
   { packets }: ConcreteState,
   { host, type = '', isExternal }: Transition,

@@ -48,17 +48,11 @@ export class Grounder {
   readonly #positions = new Map<Unknown, Position[]>();
   readonly #uses = new Map<Term, Uses>();
   readonly #replacements = new Map<Term, Expression>();
-  readonly #probes = new Map<Term, Term>();
   readonly #instances = new Map<Term, Map<Expression, Bool>>();
   readonly #constants = new Map<string, Term>();
 
   constructor(universe: Universe) {
     this.universe = universe;
-  }
-
-  /** A constant by which the solver reports the value of an application. */
-  probeOf(term: Term): Term {
-    return cached(this.#probes, term, () => apply({ name: 'value', sort: term.sort }));
   }
 
   /** One constant for each name. */

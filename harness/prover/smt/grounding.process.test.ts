@@ -82,9 +82,7 @@ test('what is true of up to six hosts is never refuted, and most of what is fals
       has: (host) => isBelow(host, size),
     });
     for (const each of [formula, not(formula)]) {
-      const grounding = new Grounding(grounder, (query) =>
-        queries.decide('random', query, 'proof'),
-      );
+      const grounding = new Grounding(grounder, queries.open('random', 'proof'));
       const status = await grounding
         .assume(and(facts, each))
         .solve({ depth: 5, rounds: 8, instances: 600 });

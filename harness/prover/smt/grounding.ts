@@ -10,16 +10,8 @@ import { type Grounder, isFunction, type Position, UNIVERSE } from './grounder.t
 import { Round, type Shared } from './instantiation.ts';
 import { PartialModel } from './partialModel.ts';
 import { withDefinitions } from './quantifiers.ts';
-import {
-  and,
-  type Bool,
-  type Constant,
-  type Expression,
-  eq,
-  subterms,
-  type Term,
-  type Unknown,
-} from './terms.ts';
+import type { Session } from './session.ts';
+import { and, type Bool, type Expression, subterms, type Term, type Unknown } from './terms.ts';
 
 export interface Limits {
   /** The number of origins that an instance may have. */
@@ -29,11 +21,6 @@ export interface Limits {
   readonly instances: number;
 }
 
-/** Decides a formula without quantifiers. A model has the values of its constants. */
-export type Decide = (
-  formula: Bool,
-) => Promise<ReadonlyMap<Unknown, Constant> | 'unsat' | 'unknown'>;
-
 /** `open` means that the model lacks no instance within the depth, or that the rounds are used up. */
 export type Status = 'refuted' | 'open' | 'unknown';
 
@@ -42,31 +29,41 @@ const MAX_ADDED = 60;
 
 export class Grounding implements Shared {
   readonly grounder: Grounder;
-  readonly roots: Bool[] = [];
   readonly given = new Set<Expression>();
   named: readonly Expression[] = [];
   /** The explanation of the last model. */
   round: Round | undefined;
   /** The number of queries so far, and of the instances in all of them. */
   readonly cost = { queries: 0, instances: 0 };
-  readonly #decide: Decide;
+  /** After a refutation, the tags of the formulas that it has used. */
+  core: ReadonlySet<object> = new Set();
+  readonly #session: Session;
+  readonly #required = new Set<Bool>();
+  readonly #tagged = new Map<object, Bool>();
   readonly #parts = new Set<Bool>();
   readonly #parents = new Map<Position, Position>();
   #model: PartialModel;
   #isSolved = false;
 
-  constructor(grounder: Grounder, decide: Decide) {
+  constructor(grounder: Grounder, session: Session) {
     this.grounder = grounder;
-    this.#decide = decide;
-    this.#model = new PartialModel(grounder, new Map(), []);
+    this.#session = session;
+    this.#model = new PartialModel(grounder, new Map());
   }
 
-  assume(formula: Bool): this {
+  /** The assumptions, except those that were retracted. */
+  get roots(): readonly Bool[] {
+    return [...this.#required, ...this.#tagged.values()];
+  }
+
+  /** A formula with a tag can be retracted, and `core` shows whether a refutation needs it. */
+  assume(formula: Bool, tag?: object): this {
     const { grounder } = this;
     const root = grounder.erasure.erase(withDefinitions(formula));
-    if (root === true || this.roots.includes(root)) return this;
-    this.roots.push(root);
-    this.#parts.add(grounder.replace(root));
+    if (root === true || this.#required.has(root)) return this;
+    if (tag) this.#tagged.set(tag, root);
+    else this.#required.add(root);
+    this.#session.assert(grounder.replace(root), tag);
     this.#isSolved = false;
     this.#connect(root);
     const closed = subterms(root).filter(({ free }) => free.length === 0);
@@ -78,18 +75,35 @@ export class Grounding implements Shared {
     return this;
   }
 
+  retract(tag: object): void {
+    this.#tagged.delete(tag);
+  }
+
   async solve({ depth, rounds, instances }: Limits): Promise<Status> {
     for (let count = 0; ; count++) {
       const { size } = this.#parts;
-      const isFalse = this.#parts.has(false);
+      const isFalse = this.#required.has(false);
       this.round = new Round(this, this.#model, isFalse ? 0 : depth);
       const isExhausted = count >= rounds || size > instances;
       const fresh = this.round.found.values().filter((each) => !this.#parts.has(each));
-      for (const each of fresh.take(isExhausted ? 0 : MAX_ADDED)) this.#parts.add(each);
+      for (const each of fresh.take(isExhausted ? 0 : MAX_ADDED)) this.#add(each);
       if (this.#isSolved && this.#parts.size === size) return 'open';
       const status = await this.#query();
       if (status !== 'open') return status;
     }
+  }
+
+  /** Why the last model satisfies some of the assumptions. */
+  explain(formula: Bool, depth: number): Round {
+    const { grounder, given, named } = this;
+    const roots = [grounder.erasure.erase(withDefinitions(formula))];
+    const domainOf = (position: Position): Position => this.domainOf(position);
+    return new Round(
+      { grounder, roots, given, named, domainOf },
+      this.#model,
+      depth,
+      Number.POSITIVE_INFINITY,
+    );
   }
 
   domainOf(position: Position): Position {
@@ -99,19 +113,24 @@ export class Grounding implements Shared {
 
   async #query(): Promise<Status> {
     const { grounder } = this;
-    const formula = and(...this.#parts, grounder.erasure.axiom);
-    const applications = subterms(formula).filter(
-      ({ unknown, args }) => unknown && args.length > 0,
-    );
+    this.#add(grounder.erasure.axiom);
     this.cost.queries++;
     this.cost.instances += this.#parts.size;
-    const answer = await this.#decide(
-      and(formula, ...applications.map((term) => eq(grounder.probeOf(term), term))),
-    );
-    if (typeof answer === 'string') return answer === 'unsat' ? 'refuted' : answer;
-    this.#model = new PartialModel(grounder, answer, applications);
+    const answer = await this.#session.check([...this.#tagged.keys()]);
+    if (answer.status === 'unknown') return 'unknown';
+    if (answer.status === 'unsat') {
+      this.core = answer.core;
+      this.#isSolved = false;
+      return 'refuted';
+    }
+    this.#model = new PartialModel(grounder, answer.values);
     this.#isSolved = true;
     return 'open';
+  }
+
+  #add(formula: Bool): void {
+    if (!this.#parts.has(formula)) this.#session.assert(formula);
+    this.#parts.add(formula);
   }
 
   /** Joins the positions at which one variable occurs. */

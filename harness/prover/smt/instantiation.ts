@@ -38,6 +38,7 @@ import {
   not,
   or,
   type Term,
+  type Unknown,
 } from './terms.ts';
 
 export type Origins = readonly Expression[];
@@ -53,7 +54,14 @@ export interface Key {
 interface Domain {
   /** By their values. */
   readonly keys: Map<Expression, Key>;
-  readonly quantifiers: { readonly term: Term; readonly origins: Origins }[];
+  readonly quantifiers: Quantifier[];
+}
+
+interface Quantifier {
+  readonly term: Term;
+  readonly origins: Origins;
+  /** The instances from which it follows, if the query lacks them. They are added with its first own instance. */
+  readonly deferred: readonly Bool[];
 }
 
 interface KnownSet extends CountedSet {
@@ -89,12 +97,15 @@ export class Round {
   readonly #origins = new Map<Expression, Origins>();
   /** The terms that must be false, those that must be true, and numbers. */
   readonly #visited = [new Set<Term>(), new Set<Term>(), new Set<Term>()] as const;
+  readonly #reads = new Map<Unknown, Set<Expression | undefined>>();
   readonly #remainders: Term[] = [];
   /** By the number of origins. */
   readonly #work: (() => void)[][];
   readonly #universe: KnownSet;
+  /** The deferred instances within which the visit is. */
+  #deferred: readonly Bool[] = [];
 
-  constructor(shared: Shared, model: PartialModel, depth: number) {
+  constructor(shared: Shared, model: PartialModel, depth: number, enough = ENOUGH) {
     const { grounder, roots } = shared;
     const { size, has, constants } = grounder.universe;
     this.model = model;
@@ -106,7 +117,7 @@ export class Round {
     for (const root of roots) this.#visit(root, true, []);
     this.#schedule([0], () => this.keysAt(UNIVERSE).size > 0 || this.#addKey(UNIVERSE, 0, [0]));
     for (const [level] of this.#work.entries()) {
-      if (this.found.size >= ENOUGH) break;
+      if (this.found.size >= enough) break;
       for (let tasks = this.#take(level); tasks.length > 0; tasks = this.#take(level))
         for (const task of tasks) task();
     }
@@ -115,6 +126,11 @@ export class Round {
   /** The keys of a domain on which the model relies, by their values. */
   keysAt(position: Position): ReadonlyMap<Expression, Key> {
     return this.#domainOf(position).keys;
+  }
+
+  /** Whether the model relies on a function at this first argument. */
+  reads(unknown: Unknown, key: Expression): boolean {
+    return this.#reads.get(unknown)?.has(key) === true;
   }
 
   /** The values of the keys of all domains. */
@@ -139,11 +155,32 @@ export class Round {
     }));
   }
 
-  /** The formula holds if the condition does. That is new unless the model satisfies both. */
-  #require(formula: Bool, origins: Origins, condition: Bool = true): void {
-    if (this.model.evaluate(formula) !== true || this.model.evaluate(condition) !== true)
-      this.found.add(this.#grounder.replace(or(not(condition), formula)));
+  /** The formula holds if the condition does. That is new unless the model satisfies the formula. */
+  #require(
+    formula: Bool,
+    origins: Origins,
+    condition: Bool = true,
+    deferred: readonly Bool[] = [],
+  ): void {
+    const outer = this.#deferred;
+    const isTrue = this.model.evaluate(formula) === true;
+    const instances = isTrue ? [] : [...deferred, or(not(condition), formula)];
+    const isDeferred = isTrue || this.#mayHave(formula, true);
+    if (!isDeferred) for (const each of instances) this.found.add(this.#grounder.replace(each));
+    this.#deferred = isDeferred ? instances : [];
     this.#visit(formula, true, origins);
+    this.#deferred = outer;
+  }
+
+  /** Whether a formula has the wanted value, if the quantifiers are true that the query lacks. */
+  #mayHave(x: Expression, wanted: boolean): boolean {
+    const value = this.model.evaluate(x);
+    if (value !== undefined || !isTerm(x) || x.depth === 0) return value === wanted;
+    const { operator, args } = x;
+    if (operator === 'not') return this.#mayHave(args[0] as Bool, !wanted);
+    if (operator !== 'and' && operator !== 'or') return operator === 'forall' && wanted;
+    const mayHave = (arg: Expression): boolean => this.#mayHave(arg, wanted);
+    return wanted === (operator === 'and') ? args.every(mayHave) : args.some(mayHave);
   }
 
   /** Follows the reasons why a formula has the wanted value, or may get it. */
@@ -168,7 +205,11 @@ export class Round {
   /** One operand that has the wanted value, with few quantifiers. If there is none, all that may get it. */
   #reasons(args: readonly Expression[], wanted: boolean): readonly Expression[] {
     const reasons = args.filter((arg) => this.model.evaluate(arg) === wanted);
-    if (reasons.length === 0) return args.filter((arg) => this.model.evaluate(arg) === undefined);
+    if (reasons.length === 0) {
+      const open = args.filter((arg) => this.model.evaluate(arg) === undefined);
+      const hopeful = open.find((arg) => this.#mayHave(arg, wanted));
+      return hopeful === undefined ? open : [hopeful];
+    }
     return [reasons.reduce((best, each) => (depthOf(each) < depthOf(best) ? each : best))];
   }
 
@@ -193,6 +234,9 @@ export class Round {
           this.#originsOf(arg, origins),
         );
     }
+    const [first] = term.args;
+    if (isFunction(term) && first !== undefined)
+      cached(this.#reads, term.unknown, () => new Set()).add(this.model.evaluate(first));
     if (term.unknown !== REMAINDER) return;
     this.#require(remainderAxiom(term), origins);
     for (const other of this.#remainders) this.#require(periodAxiom(term, other), origins);
@@ -217,23 +261,23 @@ export class Round {
       return;
     const key = { term, origins };
     keys.set(value, key);
-    for (const each of quantifiers) this.#instantiate(each.term, each.origins, key);
+    for (const each of quantifiers) this.#instantiate(each, key);
   }
 
   #addQuantifier(term: Term, origins: Origins): void {
     const { positions, equals, isKey } = this.#grounder.usesOf(term);
     const { keys, quantifiers } = this.#domainOf(positions[0] as Position);
-    quantifiers.push({ term, origins });
-    for (const key of keys.values()) this.#instantiate(term, origins, key);
+    const quantifier = { term, origins, deferred: this.#deferred };
+    quantifiers.push(quantifier);
+    for (const key of keys.values()) this.#instantiate(quantifier, key);
     // Without keys, the ends of the list are the likely instances. The second host shows that there are others.
     const ends = [0, 1, add(this.#grounder.universe.bound as Int, -1)];
     for (const each of isKey ? equals : [...equals, ...ends])
-      this.#instantiate(term, origins, { term: each, origins: this.#origins.get(each) ?? [] }, [0]);
+      this.#instantiate(quantifier, { term: each, origins: this.#origins.get(each) ?? [] }, [0]);
   }
 
   #instantiate(
-    term: Term,
-    around: Origins,
+    { term, origins: around, deferred }: Quantifier,
     key: Key,
     offsets = this.#grounder.usesOf(term).offsets,
   ): void {
@@ -244,6 +288,7 @@ export class Round {
           this.#grounder.instance(term, withoutOffset(key.term, offset)),
           origins,
           term,
+          deferred,
         );
     });
   }
@@ -311,7 +356,9 @@ export class Round {
     const witness = this.#grounder.constant(`${name}${a.id}.${b.id}`);
     // Usually a proof intersects a set of its goal or step with another, or shows that one such set is within a second.
     const areGiven = [a, b].map(({ id, origins }) => id >= 0 && origins.length === 0);
-    const isUsual = name === 'common' ? areGiven.includes(true) : !areGiven.includes(false);
+    const areNear = a.origins.length <= 1 && b.origins.length <= 1;
+    const isUsual =
+      name === 'common' ? areGiven.includes(true) || areNear : !areGiven.includes(false);
     const weights = Array.from(
       { length: isUsual ? 0 : RARE_WITNESS - 1 },
       (_, index) => `${witness.id}.${index}`,

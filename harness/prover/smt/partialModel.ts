@@ -10,32 +10,25 @@ import {
   withArgs,
 } from './terms.ts';
 
+const keyOf = (args: readonly unknown[]): unknown => (args.length === 1 ? args[0] : `${args}`);
+
 export class PartialModel {
   readonly #grounder: Grounder;
-  readonly #constants: ReadonlyMap<Unknown, Constant>;
-  readonly #functions = new Map<Unknown, Map<string, Constant | undefined>>();
-  readonly #values = new Map<Term, Constant | undefined>();
+  readonly #functions = new Map<Unknown, Map<unknown, Constant>>();
+  readonly #values: Map<Term, Constant | undefined>;
 
-  /** `constants` has the values of the probes of the `applications`. */
-  constructor(
-    grounder: Grounder,
-    constants: ReadonlyMap<Unknown, Constant>,
-    applications: readonly Term[],
-  ) {
+  /** `applications` has the values of the constants, and of the applications of functions. */
+  constructor(grounder: Grounder, applications: ReadonlyMap<Term, Constant>) {
     this.#grounder = grounder;
-    this.#constants = constants;
-    for (const term of applications)
-      this.#values.set(term, constants.get(grounder.probeOf(term).unknown as Unknown));
-    for (const term of applications) {
-      const table = cached(this.#functions, term.unknown as Unknown, () => new Map());
-      table.set(`${term.args.map((arg) => this.evaluate(arg))}`, this.#values.get(term));
+    this.#values = new Map(applications);
+    for (const [{ unknown, args }, value] of applications) {
+      const table = cached(this.#functions, unknown as Unknown, () => new Map());
+      table.set(keyOf(args.map((arg) => this.evaluate(arg))), value);
     }
   }
 
   lookUp(unknown: Unknown, args: readonly Constant[]): Constant | undefined {
-    return args.length === 0
-      ? this.#constants.get(unknown)
-      : this.#functions.get(unknown)?.get(`${args}`);
+    return this.#functions.get(unknown)?.get(keyOf(args));
   }
 
   /** A quantifier or a count has the value of its constant. */

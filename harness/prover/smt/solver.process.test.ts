@@ -33,6 +33,28 @@ describe.each([undefined, 'z3'])('with the program %s', async (program) => {
   const solver = await openSolver({ program });
   afterAll(() => solver.close());
 
+  test('a session goes on after another query, and names the assumptions that it has used', async () => {
+    const session = {};
+    let script = '';
+    const add = (added: string, assumptions: string[]) => {
+      script += added;
+      return solver.check({
+        ...query('', ['x']),
+        script,
+        assumptions,
+        increment: { session, added },
+      });
+    };
+    const declarations = '(declare-const x Int) (declare-const a Bool) (declare-const b Bool)';
+    expect(await add(`${declarations} (assert (=> a (= x 1)))`, ['a'])).toEqual({
+      status: 'sat',
+      values: [1],
+    });
+    expect(await add('(assert (= x 2))', ['a', 'b'])).toEqual({ status: 'unsat', core: ['a'] });
+    expect(await solver.check(query('(assert (= x 3))', ['x']))).toMatchObject({ values: [3] });
+    expect(await add('', ['b'])).toEqual({ status: 'sat', values: [2] });
+  });
+
   test('queued queries get their own answers', async () => {
     const queries = [
       query('(assert (< x x))', ['x']),

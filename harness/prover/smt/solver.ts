@@ -1,13 +1,13 @@
 /**
  * # A pool of Z3 processes
  *
- * Every query gets a fresh context and a limit in Z3's own steps (`rlimit`). So its answer depends neither on earlier
- * queries nor on the machine's load.
+ * Every query, or session of queries, gets a fresh context. Each has a limit in Z3's own steps (`rlimit`). So an answer
+ * depends neither on other queries nor on the machine's load.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { findZ3 } from './findZ3.ts';
-import type { SolverSetup } from './solverProcess.ts';
+import type { SolverRequest, SolverSetup } from './solverProcess.ts';
 import type { SolverReply } from './z3Program.ts';
 
 export interface Query {
@@ -23,10 +23,17 @@ export interface Query {
   readonly seed?: number;
   /** A proof consists of the `proof` queries that were unsatisfiable. */
   readonly purpose: 'proof' | 'counterexample' | 'validation';
+  /** Boolean constants that are true for this query. A refutation reports those that it has used. */
+  readonly assumptions?: readonly string[];
+  /** Present if the script is that of the session's last query, followed by `added`. The solver keeps what it has learnt. */
+  readonly increment?: { readonly session: object; readonly added: string };
 }
 
+export const checkCommand = ({ assumptions }: Query): string =>
+  assumptions?.length ? `(check-sat-assuming (${assumptions.join(' ')}))` : '(check-sat)';
+
 export type Answer =
-  | { readonly status: 'unsat' }
+  | { readonly status: 'unsat'; readonly core?: readonly string[] }
   | { readonly status: 'sat'; readonly values: readonly (number | boolean)[] }
   | { readonly status: 'unknown' };
 
@@ -85,6 +92,10 @@ class SolverPool implements Solver {
   readonly #queue: Task[] = [];
   /** Each process, with its task if it is busy. */
   readonly #children = new Map<ChildProcess, Task | undefined>();
+  /** The commands of each session so far. */
+  readonly #histories = new WeakMap<object, readonly string[]>();
+  /** The commands that each process has run in its context. */
+  readonly #contexts = new WeakMap<ChildProcess, readonly string[]>();
   #isClosed = false;
 
   constructor(name: string, jobs: number, setup: SolverSetup) {
@@ -124,7 +135,23 @@ class SolverPool implements Solver {
     this.#children.set(child, task);
     child.ref();
     child.channel?.ref();
-    child.send(commandsFor(task.query));
+    child.send(this.#requestFor(child, task.query));
+  }
+
+  /** A process that lacks the context of a session repeats its history, so the answer is the same. */
+  #requestFor(child: ChildProcess, query: Query): SolverRequest {
+    const { script, increment } = query;
+    const context = this.#contexts.get(child);
+    this.#contexts.delete(child);
+    if (increment === undefined || !this.#setup.isPackage)
+      return { scripts: [optionsFor(query) + script + checkFor(query)], keepsContext: false };
+    const earlier = this.#histories.get(increment.session);
+    const last = (earlier ? '' : optionsFor(query)) + increment.added + checkFor(query);
+    const history = [...(earlier ?? []), last];
+    this.#histories.set(increment.session, history);
+    this.#contexts.set(child, history);
+    const keepsContext = earlier !== undefined && earlier === context;
+    return { scripts: keepsContext ? [last] : history, keepsContext };
   }
 
   #start(): ChildProcess {
@@ -163,37 +190,48 @@ class SolverPool implements Solver {
  * `push` selects Z3's incremental core. That skips the default tactics, some of which have timeouts by the clock. Older
  * versions ignore a seed after it. Options outlive a context, so the one that a script may set is reset.
  */
-const commandsFor = ({
-  script,
-  symbols,
-  effort,
+const optionsFor = ({
   seed = 0,
+  assumptions,
 }: Query): string => `(set-option :smt.random_seed ${seed})
 (set-option :smt.mbqi true)
+(set-option :produce-unsat-cores ${assumptions !== undefined})
 (push 1)
-${script}
-(set-option :rlimit ${Math.min(MAX_EFFORT, Math.max(1, Math.ceil(effort)))})
-(check-sat)
+`;
+
+const checkFor = (query: Query): string => `
+(set-option :rlimit ${Math.min(MAX_EFFORT, Math.max(1, Math.ceil(query.effort)))})
+${checkCommand(query)}
 (get-info :reason-unknown)
 (set-option :rlimit 0)
-${symbols.length === 0 ? '' : `(get-value (${symbols.join(' ')}))`}
+${query.assumptions?.length ? '(get-unsat-core)' : ''}
+${query.symbols.length === 0 ? '' : `(get-value (${query.symbols.join(' ')}))`}
 `;
 
 /** 101 is the exit code with which Z3 reports it. */
 const OUT_OF_MEMORY = /exit\(101\)|out of memory|memory exceeded|"memout"|bad_alloc|\(OOM\)/;
 const RESPONSE = /^(sat|unsat|unknown)\s+\(:reason-unknown "[^"]*"\)\s*(.*)$/s;
 const NO_MODEL = /^\(error "[^"]*model is not available"\)$/;
+const CORE = /^\((?:error "[^"]*unsat core is not available"|([^()"]*))\)\s*(.*)$/s;
 const BINDING = /\((?:\|[^|]*\||[^\s()|]+)\s+(true|false|\d+|\(-\s+\d+\))\)/g;
 
-/** Accepts only the exact response to {@link commandsFor}, because Z3 skips a faulty command and still answers. */
-function parseAnswer(output: string, { symbols }: Query): Answer | undefined {
-  const [, status, model = ''] = RESPONSE.exec(output.trim()) ?? [];
-  if (status === undefined) return undefined;
+function parseValue(text: string): number | boolean {
+  if (text === 'true' || text === 'false') return text === 'true';
+  return text.startsWith('(') ? -Number(text.slice('(-'.length, -1)) : Number(text);
+}
+
+/** Accepts only the exact response to {@link checkFor}, because Z3 skips a faulty command and still answers. */
+function parseAnswer(output: string, { symbols, assumptions }: Query): Answer | undefined {
+  const [, status, rest = ''] = RESPONSE.exec(output.trim()) ?? [];
+  const [, core, model] = assumptions?.length ? (CORE.exec(rest) ?? []) : [rest, undefined, rest];
+  if (status === undefined || model === undefined) return undefined;
   if (status === 'unknown') return { status };
-  if (status === 'unsat') return model === '' || NO_MODEL.test(model) ? { status } : undefined;
-  const values = [...model.matchAll(BINDING)].map(([, text = '']): number | boolean =>
-    JSON.parse(text.replace(/[()\s]/g, '')),
-  );
+  if (status === 'unsat') {
+    if (model !== '' && !NO_MODEL.test(model)) return undefined;
+    if (!assumptions?.length) return { status };
+    return core === undefined ? undefined : { status, core: core.match(/\S+/g) ?? [] };
+  }
+  const values = [...model.matchAll(BINDING)].map(([, text = '']) => parseValue(text));
   if (values.length !== symbols.length || !/^(?:\(\s*\))?$/.test(model.replace(BINDING, '')))
     return undefined;
   const isExact = values.every((value) => Number.isSafeInteger(Number(value)));

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { makeFolder } from '../../../impl/storage/makeFolder.ts';
 import { unlinkIfExists } from '../../../impl/storage/removePath.ts';
 import { UsageError } from '../../../impl/support/usageError.ts';
-import type { Solver } from '../smt/solver.ts';
+import { checkCommand, type Solver } from '../smt/solver.ts';
 
 const OWN_FILE = /\.[0-9a-f]{12}\.(?:unsat|sat|unknown)\.smt2$/;
 const MAX_NAME_LENGTH = 150;
@@ -29,7 +29,7 @@ export const withSmtFiles = (solver: Solver, folder: string, title: string): Sol
   async check(query) {
     if (query.purpose !== 'proof') return solver.check(query);
     const label = `${title}: ${query.label}`.replace(/\s+/g, ' ');
-    const text = `; ${label}\n; The condition holds if the answer is unsat.\n(set-logic ALL)\n${query.script}\n(check-sat)\n`;
+    const text = `; ${label}\n; The condition holds if the answer is unsat.\n(set-logic ALL)\n${query.script}\n${checkCommand(query)}\n`;
     const hash = createHash('sha256').update(text).digest('hex').slice(0, 12);
     const stem = join(folder, `${label.replace(/\W+/g, '-').slice(0, MAX_NAME_LENGTH)}.${hash}`);
     writingTo(folder, () => writeFileSync(`${stem}.unknown.smt2`, text));

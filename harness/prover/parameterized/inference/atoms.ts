@@ -10,6 +10,13 @@ import {
 import { partsOf } from '../../symbolic/valueTypes.ts';
 import { isNameType } from '../types.ts';
 
+/** A field of a host's state or of a packet. */
+export interface Read {
+  /** An index among the scope's packets and then its hosts. The first host of the system has none. */
+  readonly owner: number | undefined;
+  readonly field: string;
+}
+
 /** An expression, and what it may be compared with. */
 export interface Operand {
   readonly text: string;
@@ -18,8 +25,9 @@ export interface Operand {
   /** The source of the constants that it is compared with. */
   readonly constants: readonly string[];
   readonly type: Type;
-  /** The names of the fields that it reads. */
-  readonly fields: readonly string[];
+  readonly reads: readonly Read[];
+  /** True for the index of a host. */
+  readonly isIndex?: boolean;
   /** Whether collections are searched for it. */
   readonly isKey?: boolean;
   readonly isOptional?: boolean;
@@ -28,10 +36,36 @@ export interface Operand {
 export interface Atom {
   /** The fact and its negation. */
   readonly texts: readonly [string, string];
-  readonly fields: readonly string[];
-  /** Clauses with less weight are tried first. */
-  readonly weight: number;
+  /** Equal for comparisons of the same two expressions. A clause needs only one of those. */
+  readonly subject: string;
+  readonly reads: readonly Read[];
+  /** Of the fact and of its negation. Clauses with less weight are tried first. */
+  readonly weights: readonly [number, number];
 }
+
+/** What the facts of a search may say. */
+export interface Vocabulary {
+  /** The source of the number of hosts that have some roles. */
+  totalOf(roles: readonly number[]): string;
+  /** Whether a number may be the index of a host. */
+  mayBeIndex(number: Operand): boolean;
+  /** The source of words that no fact names. */
+  readonly unnamed: ReadonlySet<string>;
+  /** Whether a fact may say that a number is another plus 1. */
+  readonly hasSuccessors: boolean;
+}
+
+/** An order is more often inductive than an inequality, and a strict one says more. Equal names only say whom a clause is about. */
+export const WEIGHTS = {
+  plain: [1, 1],
+  names: [0.45, 0.45],
+  word: [1.02, 1.02],
+  order: [1, 1.05],
+  equality: [1, 1.15],
+  constant: [1.1, 1.1],
+  majority: [1.1, 1.1],
+  unusual: [1.3, 1.3],
+} as const;
 
 const MAX_WORDS = 8;
 const MAX_COUNTED_WORDS = 2;
@@ -41,7 +75,7 @@ export const quote = (value: unknown): string =>
     ? `'${JSON.stringify(value).slice(1, -1).replaceAll("'", "\\'")}'`
     : String(value);
 
-function access(text: string, name: string, isOptional: boolean): string {
+export function access(text: string, name: string, isOptional: boolean): string {
   if (/^[A-Za-z_$][\w$]*$/.test(name)) return `${text}${isOptional ? '?.' : '.'}${name}`;
   return `${text}${isOptional ? '?.' : ''}[${/^\d+$/.test(name) ? name : quote(name)}]`;
 }
@@ -53,7 +87,7 @@ const isAbsent = (type: Type): boolean =>
 export function operandsOf(
   text: string,
   type: Type,
-  fields: readonly string[] = [],
+  reads: readonly Read[] = [],
   mayLack = false,
 ): readonly Operand[] {
   const parts = partsOf(type);
@@ -66,7 +100,7 @@ export function operandsOf(
   const operand = {
     text,
     type,
-    fields,
+    reads,
     isOptional,
     constants: [...new Set(constants)].slice(0, MAX_WORDS),
   };
@@ -107,7 +141,7 @@ export function operandsOf(
     }
     case 'tuple':
       return first.parts.flatMap((part, index) =>
-        operandsOf(access(text, `${index}`, isOptional), part, fields, isOptional),
+        operandsOf(access(text, `${index}`, isOptional), part, reads, isOptional),
       );
     default:
       return 'element' in first && !isOptional
@@ -118,7 +152,7 @@ export function operandsOf(
 
 /** The operands in the fields of a record that has one of these types. */
 function fieldsOf(
-  { text, fields, isOptional = false }: Omit<Operand, 'sort'>,
+  { text, reads, isOptional = false }: Omit<Operand, 'sort'>,
   records: readonly Extract<Type, { kind: 'record' }>[],
 ): readonly Operand[] {
   const byName = Map.groupBy(
@@ -132,7 +166,7 @@ function fieldsOf(
     return operandsOf(
       access(text, name, isOptional),
       union([...distinct.values()]),
-      [...fields, name],
+      reads,
       mayLack,
     );
   });
@@ -168,16 +202,16 @@ function memberOf({ type }: Operand, field?: string): Operand | undefined {
 export function lookupsOf(operands: readonly Operand[]): readonly Operand[] {
   const keys = operands.filter(({ isKey, isOptional }) => isKey && !isOptional);
   return operands.flatMap((collection) => {
-    const { text, type, fields } = collection;
+    const { text, type, reads } = collection;
     if (!('element' in type) || type.kind === 'set') return [];
     const at = (key: Operand, lookup: string) =>
-      operandsOf(lookup, type.element, [...fields, ...key.fields], true).filter(
+      operandsOf(lookup, type.element, [...reads, ...key.reads], true).filter(
         ({ sort }) => sort !== 'collection',
       );
     if (type.isDistinct || type.distinctBy?.length) return [];
     if (type.key === undefined)
       return [
-        ...operandsOf(`${text}.length`, { kind: 'natural' }, fields),
+        ...operandsOf(`${text}.length`, { kind: 'natural' }, reads),
         ...keys
           .filter(({ sort }) => sort === 'number')
           .flatMap((key) =>
@@ -197,37 +231,50 @@ export function lookupsOf(operands: readonly Operand[]): readonly Operand[] {
 export const numberedEntries = (text: string): string =>
   `Object.entries(${text}).map(([key, value]) => [Number(key), value])`;
 
-export const truth = (text: string, fields: readonly string[], weight = 1): Atom => ({
+type Weights = Atom['weights'];
+type Side = Pick<Operand, 'text' | 'reads'>;
+
+export const truth = (text: string, reads: readonly Read[]): Atom => ({
   texts: [text, `!${text}`],
-  fields,
-  weight,
+  subject: text,
+  reads,
+  weights: WEIGHTS.plain,
 });
 
 export function comparison(
-  a: Pick<Operand, 'text' | 'fields'>,
+  a: Side,
   operator: '===' | '<' | '>',
-  b: Pick<Operand, 'text' | 'fields'> | string,
-  weight = 1,
+  b: Side | string,
+  weights: Weights,
 ): Atom {
-  const { text, fields } = typeof b === 'string' ? { text: b, fields: [] } : b;
+  const { text, reads } = typeof b === 'string' ? { text: b, reads: [] } : b;
   const opposite = { '===': '!==', '<': '>=', '>': '<=' }[operator];
   return {
     texts: [`${a.text} ${operator} ${text}`, `${a.text} ${opposite} ${text}`],
-    fields: [...a.fields, ...fields],
-    weight,
+    subject: `${a.text} ${text}`,
+    reads: [...a.reads, ...reads],
+    weights,
   };
 }
 
-/** `totalOf` returns the source of the number of hosts that have some roles. */
+export const orderOf = (a: Side, b: Side | string, weights?: Weights): readonly Atom[] => [
+  comparison(a, '<', b, weights ?? WEIGHTS.order),
+  comparison(a, '>', b, weights ?? WEIGHTS.order),
+  comparison(a, '===', b, weights ?? WEIGHTS.equality),
+];
+
 function ofCollection(
   collection: Operand,
   operands: readonly Operand[],
-  totalOf: (roles: readonly number[]) => string,
+  { totalOf, unnamed }: Vocabulary,
 ): readonly Atom[] {
-  const { text, type, fields } = collection;
+  const { text, type, reads } = collection;
   const [field] = ('element' in type && type.distinctBy) || [];
   const member = memberOf(collection, field);
-  if (member === undefined || !('element' in type) || type.kind === 'log') return [];
+  const hasSize = type.kind === 'set' || type.kind === 'map';
+  const size = { text: `${text}.size`, reads };
+  const isEmpty = hasSize ? [comparison(size, '===', '0', WEIGHTS.unusual)] : [];
+  if (member === undefined || !('element' in type) || type.kind === 'log') return isEmpty;
   const isDictionary = type.kind === 'dictionary';
   const method = type.kind === 'array' ? 'includes' : 'has';
   const has = (key: string): string => {
@@ -235,21 +282,22 @@ function ofCollection(
       return `${text}.some((each) => ${access('each', field, false)} === ${key})`;
     return isDictionary ? `Object.hasOwn(${text}, ${key})` : `${text}.${method}(${key})`;
   };
+  const words = member.sort === 'word' ? member.constants.filter((each) => !unnamed.has(each)) : [];
   const wanted = [
     ...operands.filter(
       (each) => each.sort !== 'collection' && !each.isOptional && areComparable(member, each),
     ),
-    ...(member.sort === 'word' ? member.constants.map((each) => ({ text: each, fields: [] })) : []),
+    ...words.map((each) => ({ text: each, reads: [] })),
   ];
-  const memberships = wanted.map((each) => truth(has(each.text), [...fields, ...each.fields]));
-  if (!isNameType(member.type)) return memberships;
+  const memberships = wanted.map((each) => truth(has(each.text), [...reads, ...each.reads]));
+  if (!isNameType(member.type)) return [...memberships, ...isEmpty];
   const total = totalOf(member.type.roles);
   return [
     ...memberships,
-    ...sizesOf(text, type).flatMap((size) => [
-      comparison({ text: `2 * ${size}`, fields }, '>', total, 1.2),
-      comparison({ text: size, fields }, '===', total, 1.4),
-      comparison({ text: size, fields }, '===', `${total} - 1`, 1.5),
+    ...sizesOf(text, type).flatMap((count) => [
+      comparison({ text: `2 * ${count}`, reads }, '>', total, WEIGHTS.majority),
+      comparison({ text: count, reads }, '===', total, WEIGHTS.unusual),
+      comparison({ text: count, reads }, '===', `${total} - 1`, WEIGHTS.unusual),
     ]),
   ];
 }
@@ -272,31 +320,36 @@ function sizesOf(
   ];
 }
 
-export function atomsOf(
-  operands: readonly Operand[],
-  totalOf: (roles: readonly number[]) => string,
-): readonly Atom[] {
+function ofPair(a: Operand, b: Operand, vocabulary: Vocabulary): readonly Atom[] {
+  if (b.sort === 'collection' || !areComparable(a, b)) return [];
+  if (a.sort !== 'number') {
+    const areNames = isNameType(a.type) && isNameType(b.type);
+    return [comparison(a, '===', b, areNames ? WEIGHTS.names : WEIGHTS.plain)];
+  }
+  const mayBeIndex = (each: Operand): boolean => each.isIndex || vocabulary.mayBeIndex(each);
+  if (a.isIndex || b.isIndex) return mayBeIndex(a) && mayBeIndex(b) ? orderOf(a, b) : [];
+  const follows = (x: Operand, y: Operand): readonly Atom[] => {
+    const successor = { ...y, text: `${y.text} + 1` };
+    return (['===', '>'] as const).map((each) => comparison(x, each, successor, WEIGHTS.unusual));
+  };
+  return [
+    ...orderOf(a, b),
+    ...(vocabulary.hasSuccessors ? [...follows(a, b), ...follows(b, a)] : []),
+  ];
+}
+
+export function atomsOf(operands: readonly Operand[], vocabulary: Vocabulary): readonly Atom[] {
   return operands.flatMap((a, index) => {
-    if (a.sort === 'collection') return ofCollection(a, operands, totalOf);
-    const others = operands
-      .slice(index + 1)
-      .filter((b) => b.sort !== 'collection' && areComparable(a, b));
-    const ofPair = (b: Operand): readonly Atom[] => {
-      // Fields of one name are likely to be of one kind.
-      const weight = a.fields.at(-1) === b.fields.at(-1) || a.sort !== 'number' ? 0.9 : 1.1;
-      const equality = comparison(a, '===', b, weight);
-      return a.sort === 'number'
-        ? [comparison(a, '<', b, weight + 0.15), comparison(a, '>', b, weight + 0.15), equality]
-        : [equality];
-    };
+    if (a.sort === 'collection') return ofCollection(a, operands, vocabulary);
+    const named = a.constants.filter((each) => !vocabulary.unnamed.has(each));
     // Of two words, one is the negation of the other.
-    const constants =
-      a.sort === 'word' && a.constants.length === 2 ? a.constants.slice(1) : a.constants;
+    const hasTwo = a.sort === 'word' && a.constants.length === 2;
+    const weights = a.sort === 'number' ? WEIGHTS.constant : WEIGHTS.word;
     return [
-      ...(a.sort === 'boolean' ? [truth(a.text, a.fields)] : []),
-      ...constants.map((each) => comparison(a, '===', each, a.sort === 'number' ? 1.1 : 1.02)),
-      ...(a.constants.includes('-1') && !a.isOptional ? [comparison(a, '<', '0')] : []),
-      ...others.flatMap(ofPair),
+      ...(a.sort === 'boolean' ? [truth(a.text, a.reads)] : []),
+      ...(hasTwo ? named.slice(-1) : named).map((each) => comparison(a, '===', each, weights)),
+      ...(a.constants.includes('-1') && !a.isOptional ? [comparison(a, '<', '0', weights)] : []),
+      ...operands.slice(index + 1).flatMap((b) => ofPair(a, b, vocabulary)),
     ];
   });
 }

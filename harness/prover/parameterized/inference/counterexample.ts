@@ -4,13 +4,21 @@
  * It is only a guide for the search. It may have further hosts, and may violate instances that the query lacked.
  */
 
+import { equal } from '../../../../spec/framework/equal.ts';
 import { CODE, STRING } from '../../smt/erasure.ts';
 import { isFunction, UNIVERSE } from '../../smt/grounder.ts';
 import type { Key, Round } from '../../smt/instantiation.ts';
 import { Model } from '../../smt/model.ts';
 import { apply, type Constant, type Term, type Unknown } from '../../smt/terms.ts';
 import { lower } from '../../symbolic/heap.ts';
-import { Collection, instantiate, termsOf } from '../../symbolic/values.ts';
+import {
+  alternativesOf,
+  Collection,
+  instantiate,
+  type RecordValue,
+  termsOf,
+  type Value,
+} from '../../symbolic/values.ts';
 import type { AnyPacket, Fields } from '../../systems/subject.ts';
 import { isInRole, type Role } from '../hosts.ts';
 import type { Network } from '../invariants.ts';
@@ -23,6 +31,7 @@ const NAME_PREFIX = 'code ';
 export class Counterexample {
   readonly #prover: Prover;
   readonly #round: Round;
+  readonly #reasons: Round;
   /** For the terms of the system, whose strings are not erased. */
   readonly #model: Model;
   readonly #words = new Map<Constant, string>();
@@ -30,12 +39,14 @@ export class Counterexample {
   readonly #hosts = new Map<number, Key>();
   #sizes: ReadonlyMap<string, number | undefined> | undefined;
 
-  constructor(prover: Prover, round: Round) {
+  /** `reasons` explains only why the model violates the goal. */
+  constructor(prover: Prover, round: Round, reasons: Round) {
     const { grounder, hypothesis } = prover;
     const { codes, twins } = grounder.erasure;
     const ground = round.model;
     this.#prover = prover;
     this.#round = round;
+    this.#reasons = reasons;
     for (const [word, code] of codes) this.#words.set(ground.evaluate(code) ?? word, word);
     const encode = (value: Constant): Constant => {
       if (typeof value !== 'string') return value;
@@ -82,9 +93,16 @@ export class Counterexample {
       return [...this.#round.keysAt(position)].flatMap(([number, { origins }]) => {
         if (typeof number !== 'number') return [];
         const packet = instantiate(item, [number]);
-        return model.holds(packet.guard)
-          ? { number, packet: { ...(lower(packet.value, model) as AnyPacket), origins } }
-          : [];
+        if (!model.holds(packet.guard)) return [];
+        const { msg, ...ends } = (packet.value as RecordValue).fields;
+        const fields = alternativesOf(msg).flatMap(({ value }) =>
+          Object.entries((value as RecordValue).fields),
+        );
+        const relied = this.#reliedIn([...Object.entries(ends), ...fields], number);
+        return {
+          number,
+          packet: { ...(lower(packet.value, model) as AnyPacket), origins, relied },
+        };
       });
     });
     const packets = [
@@ -95,13 +113,23 @@ export class Counterexample {
       .flatMap(({ src, dst }) => [src, dst])
       .map((name) => model.evaluate(apply(CODE, [name])) as number);
     const ids = [...new Set([...this.#hosts.keys(), ...ends, 0])];
-    const hostOf = (role: Role, id: number): WorldHost => ({
-      name: this.#textOf(id),
-      index: model.evaluate(all.positionOf(id)) as number,
-      state: this.#withSizes(lower(state.stateOf(role, id), model) as Fields),
-      origins: this.#hosts.get(id)?.origins,
-      isUnnamed: !this.#hosts.has(id),
-    });
+    const hostOf = (role: Role, id: number): WorldHost => {
+      const before = this.#prover.hypothesis.state.stateOf(role, id);
+      const old = lower(before, model) as Fields;
+      const own =
+        state === this.#prover.hypothesis.state
+          ? old
+          : (lower(state.stateOf(role, id), model) as Fields);
+      const changed = Object.keys(own).filter((name) => !equal(own[name], old[name]));
+      return {
+        name: this.#textOf(id),
+        index: model.evaluate(all.positionOf(id)) as number,
+        state: this.#withSizes(own),
+        origins: this.#hosts.get(id)?.origins,
+        isUnnamed: !this.#hosts.has(id),
+        relied: this.#reliedIn(Object.entries(before.fields), id).union(new Set(changed)),
+      };
+    };
     const members = all.roles.map((role) =>
       ids.filter((id) => model.holds(isInRole(id, role))).map((id) => hostOf(role, id)),
     );
@@ -115,6 +143,14 @@ export class Counterexample {
       members,
       packets,
     };
+  }
+
+  /** The fields of the host or packet with this key on which the violation relies. */
+  #reliedIn(fields: readonly (readonly [string, Value])[], key: number): ReadonlySet<string> {
+    const { twins } = this.#prover.grounder.erasure;
+    const isRelied = ({ unknown }: Term): boolean =>
+      unknown !== undefined && this.#reasons.reads(twins.get(unknown) ?? unknown, key);
+    return new Set(fields.flatMap(([name, value]) => (termsOf(value).some(isRelied) ? name : [])));
   }
 
   /** A Set gets the size of the counted set that has the same named hosts, since it may have further ones. */

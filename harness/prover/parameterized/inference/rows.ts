@@ -6,15 +6,17 @@
  */
 import type { Origins } from '../../smt/instantiation.ts';
 import type { AnyPacket, Fields } from '../../systems/subject.ts';
-import { numberedEntries } from './atoms.ts';
+import { type Atom, numberedEntries } from './atoms.ts';
 import { PACKETS, type Scope } from './scopes.ts';
 import { compile, type Literal } from './source.ts';
 
 /** A host or a packet of a counterexample has the origins of its key. */
-interface Derived {
+export interface Derived {
   readonly origins?: Origins | undefined;
   /** True for a host at which no invariant was instantiated. */
   readonly isUnnamed?: boolean;
+  /** The fields on which the violation of the goal relies. The others have arbitrary values. Default: all. */
+  readonly relied?: ReadonlySet<string>;
 }
 
 export interface WorldHost extends Derived {
@@ -37,7 +39,7 @@ export interface World {
 
 export type Row = Int32Array;
 
-/** The row is overwritten afterwards. */
+/** The row is overwritten afterwards. `values` has the packets and then the hosts. */
 type Emit = (row: Row, ...values: readonly Derived[]) => void;
 type Reader = (
   world: World,
@@ -45,6 +47,7 @@ type Reader = (
   emit: Emit,
   first?: WorldPacket,
   second?: WorldPacket,
+  changed?: WorldHost,
 ) => void;
 
 const BITS = 32;
@@ -72,12 +75,14 @@ function readerOf({ types, variables, atoms }: Scope): Reader {
   });
   const values = [
     ...types.map((_, index) => `packet${index}`),
-    ...variables.flatMap((each) => (each.kind === 'host' && !each.end ? each.name : [])),
+    ...variables.flatMap((each) => (each.kind === 'host' ? each.name : [])),
   ];
-  return compile(`({ hosts, roles, ghost, members }, row, emit, packet0, packet1) => {
-    ${[...packets, ...loops, ...words].join('\n')}
+  const hosts = variables.filter((each) => each.kind === 'host' && !each.isStateless);
+  const isNew = ['changed === undefined', ...hosts.map(({ name }) => `changed === ${name}`)];
+  return compile(`({ hosts, roles, ghost, members }, row, emit, packet0, packet1, changed) => {
+    ${[...packets, ...loops, `if (${isNew.join(' || ')}) {`, ...words].join('\n')}
     emit(${['row', ...values]});
-    ${'}'.repeat(loops.length)}
+    ${'}'.repeat(loops.length + 1)}
   }`);
 }
 
@@ -100,115 +105,170 @@ function countBits(word: number): number {
   return Math.imul((nibbles + (nibbles >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;
 }
 
+/** The atoms for which a condition holds. */
+export function maskOf({ atoms }: Scope, holds: (atom: Atom) => boolean): Row {
+  const mask = new Int32Array(Math.ceil(atoms.length / BITS));
+  for (const [index, atom] of atoms.entries()) if (holds(atom)) setBit(mask, index);
+  return mask;
+}
+
+function setBit(bits: Int32Array, index: number): void {
+  bits[index >> 5] = (bits[index >> 5] as number) | (1 << (index & 31));
+}
+
+const lowestBit = (word: number): number => 31 - Math.clz32(word & -word);
+
+function atomsIn(mask: Row): readonly number[] {
+  const atoms: number[] = [];
+  for (const [index, bits] of mask.entries())
+    for (let word = bits; word !== 0; word &= word - 1) atoms.push(index * BITS + lowestBit(word));
+  return atoms;
+}
+
+/** The search branches on the nearest of this many rows. */
+const COMPARED_ROWS = 32;
+
 export class Table {
   readonly scope: Scope;
+  /** The number of facts that may still be sampled. */
+  budget = 0;
   readonly #reader: Reader;
   readonly #buffer: Row;
-  readonly #rows = new Map<number, Row>();
-  /** For each atom, the rows in which it is true. */
+  readonly #hashes = new Set<number>();
+  readonly #rows: Row[] = [];
+  /** For each literal, the rows in which it is false. */
   #columns: readonly Int32Array[] | undefined;
 
   constructor(scope: Scope) {
     this.scope = scope;
     this.#reader = readerOf(scope);
-    this.#buffer = new Int32Array(Math.ceil(scope.atoms.length / BITS));
+    this.#buffer = maskOf(scope, () => false);
   }
 
-  read(world: World, emit: Emit, first?: WorldPacket, second?: WorldPacket): void {
-    this.#reader(world, this.#buffer, emit, first, second);
+  /** With `changed`, it reads only the rows that depend on the state of that host. */
+  read(
+    world: World,
+    emit: Emit,
+    first?: WorldPacket,
+    second?: WorldPacket,
+    changed?: WorldHost,
+  ): void {
+    this.#reader(world, this.#buffer, emit, first, second, changed);
   }
 
   readonly add = (row: Row): void => {
     const hash = hashOf(row);
-    if (this.#rows.has(hash)) return;
-    this.#rows.set(hash, row.slice());
+    this.budget -= this.scope.atoms.length;
+    if (this.#hashes.has(hash)) return;
+    this.#hashes.add(hash);
+    this.#rows.push(row.slice());
     this.#columns = undefined;
   };
 
-  get size(): number {
-    return this.#rows.size;
+  has(row: Row): boolean {
+    return this.#hashes.has(hashOf(row));
   }
 
-  /** The candidates with exactly this many literals that the row violates, unless it violates a shorter one. */
-  clausesAgainst(row: Row, length: number): readonly (readonly Literal[])[] {
-    if (this.#rows.has(hashOf(row))) return [];
-    const rows = [...this.#rows.values()];
-    const columns = this.#columnsOf(rows);
-    const distances = rows.map((other) =>
-      other.reduce((sum, word, index) => sum + countBits(word ^ (row[index] as number)), 0),
-    );
-    const found = new Map<string, readonly Literal[]>();
-    /** `agreeing` has the rows that the chosen atoms do not tell from this one. One of the nearest's atoms must follow. */
-    const extend = (
-      chosen: readonly number[],
-      agreeing: Int32Array,
-      excluded: ReadonlySet<number>,
-    ): void => {
-      const nearest = nearestIn(agreeing, distances, chosen.length === length);
-      if (nearest < 0) {
-        const literals = chosen
-          .map((atom) => 2 * atom + Number(isTrueIn(row, atom)))
-          .sort((a, b) => a - b);
-        if (chosen.length === length) found.set(`${literals}`, literals);
+  get size(): number {
+    return this.#rows.length;
+  }
+
+  /** The candidates that the row violates, with exactly this many literals, all of atoms in the mask. */
+  clausesAgainst(row: Row, length: number, mask: Row): readonly (readonly Literal[])[] {
+    if (this.size === 0 || length === 0) return this.size + length === 0 ? [[]] : [];
+    const found: (readonly Literal[])[] = [];
+    const literalOf = (atom: number): Literal => 2 * atom + Number(isTrueIn(row, atom));
+    const difference = (other: Row, allowed: Row): Row =>
+      allowed.map((word, index) => word & ((other[index] as number) ^ (row[index] as number)));
+    // A further literal must be true in each row that violates the chosen ones.
+    const extend = (chosen: readonly Literal[], allowed: Row): void => {
+      if (chosen.length < length - 1) {
+        const nearest = this.#nearest(chosen, (other) => difference(other, allowed));
+        const rest = allowed.slice();
+        for (const atom of nearest ? atomsIn(nearest) : []) {
+          rest[atom >> 5] = (rest[atom >> 5] as number) & ~(1 << (atom & 31));
+          extend([...chosen, literalOf(atom)], rest);
+        }
         return;
       }
-      if (chosen.length === length) return;
-      const tried = new Set(excluded);
-      for (const [atom, column] of columns.entries()) {
-        const isTrue = isTrueIn(row, atom);
-        if (tried.has(atom) || isTrueIn(rows[nearest] as Row, atom) === isTrue) continue;
-        const mask = isTrue ? 0 : -1;
-        extend(
-          [...chosen, atom],
-          agreeing.map((word, index) => word & ((column[index] as number) ^ mask)),
-          tried,
-        );
-        tried.add(atom);
-      }
+      for (const atom of this.#completions(chosen, row, allowed))
+        found.push([...chosen, literalOf(atom)].sort((a, b) => a - b));
     };
-    extend(
-      [],
-      bitsOf(rows.length, () => true),
-      new Set(),
-    );
-    return [...found.values()];
+    extend([], mask);
+    return found;
   }
 
-  /** The number of rows in which only one literal holds, for the literal with the fewest. A clause with few may be an accident. */
+  /** The number of rows in which all of the literals are false. */
+  countViolations(literals: readonly Literal[]): number {
+    const columns = this.#columnsOf(literals);
+    let count = 0;
+    for (let index = 0; index * BITS < this.size; index++)
+      count += countBits(this.#wordOf(columns, index));
+    return count;
+  }
+
+  /** The share of rows in which only one literal holds, for the literal with the fewest. A clause with few may be an accident. */
   supportOf(literals: readonly Literal[]): number {
-    const rows = [...this.#rows.values()];
-    const counts = literals.map((literal) => {
-      const others = literals.filter((each) => each !== literal);
-      return rows.reduce((count, row) => count + Number(violates(row, others)), 0);
+    const counts = literals.map((_, index) => this.countViolations(literals.toSpliced(index, 1)));
+    return this.size === 0 ? 1 : Math.min(this.size, ...counts) / this.size;
+  }
+
+  /** The smallest difference from the first rows that violate the literals. */
+  #nearest(literals: readonly Literal[], differenceFrom: (row: Row) => Row): Row | undefined {
+    let best: Row | undefined;
+    let least = Number.POSITIVE_INFINITY;
+    let count = 0;
+    this.#someViolation(literals, (other) => {
+      const difference = differenceFrom(other);
+      const distance = difference.reduce((sum, word) => sum + countBits(word), 0);
+      if (distance < least) best = difference;
+      least = Math.min(least, distance);
+      return ++count === COMPARED_ROWS || least <= 1;
     });
-    return Math.min(rows.length, ...counts) / Math.max(1, rows.length);
+    return best;
   }
 
-  #columnsOf(rows: readonly Row[]): readonly Int32Array[] {
-    this.#columns ??= this.scope.atoms.map((_, atom) =>
-      bitsOf(rows.length, (index) => isTrueIn(rows[index] as Row, atom)),
-    );
-    return this.#columns;
+  /** The allowed atoms that tell a row from all rows that violate the literals, if there are such rows. */
+  #completions(literals: readonly Literal[], row: Row, allowed: Row): readonly number[] {
+    const common = allowed.slice();
+    let isViolated = false;
+    this.#someViolation(literals, (other) => {
+      let any = 0;
+      isViolated = true;
+      for (let index = 0; index < common.length; index++) {
+        const word =
+          (common[index] as number) & ((other[index] as number) ^ (row[index] as number));
+        common[index] = word;
+        any |= word;
+      }
+      return any === 0;
+    });
+    return isViolated ? atomsIn(common) : [];
   }
-}
 
-function bitsOf(length: number, isSet: (index: number) => boolean): Int32Array {
-  const bits = new Int32Array(Math.ceil(length / BITS));
-  for (let index = 0; index < length; index++)
-    if (isSet(index)) bits[index >> 5] = (bits[index >> 5] as number) | (1 << (index & 31));
-  return bits;
-}
-
-/** The index of the set bit with the least distance, or of any with `takesFirst`. -1 if there is none. */
-function nearestIn(bits: Int32Array, distances: readonly number[], takesFirst: boolean): number {
-  let nearest = -1;
-  for (let index = 0; index < bits.length; index++) {
-    for (let word = bits[index] as number; word !== 0; word &= word - 1) {
-      const each = index * BITS + 31 - Math.clz32(word & -word);
-      if (takesFirst) return each;
-      if (nearest < 0 || (distances[each] as number) < (distances[nearest] as number))
-        nearest = each;
-    }
+  /** Visits the rows in which all of the literals are false, until the visitor returns true. */
+  #someViolation(literals: readonly Literal[], stops: (row: Row) => boolean): void {
+    const columns = this.#columnsOf(literals);
+    for (let index = 0; index * BITS < this.size; index++)
+      for (let word = this.#wordOf(columns, index); word !== 0; word &= word - 1)
+        if (stops(this.#rows[index * BITS + lowestBit(word)] as Row)) return;
   }
-  return nearest;
+
+  #wordOf(columns: readonly Int32Array[], index: number): number {
+    const left = this.size - index * BITS;
+    let word = left >= BITS ? -1 : ~(-1 << left);
+    for (const column of columns) word &= column[index] as number;
+    return word;
+  }
+
+  #columnsOf(literals: readonly Literal[]): readonly Int32Array[] {
+    this.#columns ??= this.scope.atoms.flatMap((_, atom) => {
+      const isTrue = new Int32Array(Math.ceil(this.size / BITS));
+      for (let index = 0; index < this.size; index++)
+        if (isTrueIn(this.#rows[index] as Row, atom)) setBit(isTrue, index);
+      return [isTrue.map((word) => ~word), isTrue];
+    });
+    const columns = this.#columns;
+    return literals.map((literal) => columns[literal] as Int32Array);
+  }
 }

@@ -1,59 +1,15 @@
 /** # Fills the tables with the rows of random behaviours */
-import { Random } from '../../../simulator/random.ts';
-import { initialStates } from '../../proof/samples.ts';
-import { type Expression, isTerm, subterms } from '../../smt/terms.ts';
-import { functionsIn } from '../../symbolic/captures.ts';
+import { fixedHostCount } from '../../../models/compile/roles.ts';
+import { cached } from '../../smt/terms.ts';
 import type { AnyPacket, ConcreteState } from '../../systems/subject.ts';
+import type { Settings } from '../hosts.ts';
 import type { Hypothesis } from '../obligations.ts';
-import type { Run } from '../samples.ts';
-import type { Row, Table, World } from './rows.ts';
-import type { Topology } from './scopes.ts';
-
-/** A state is seen with its new packets, and with about this many of the others. */
-const OLD_PACKETS = 12;
-const INITIAL_STATES = 50;
-/** For one number of hosts, all tables together evaluate about this many facts. */
-const MAX_FACTS = 60_000_000;
-
-const MAX_NUMBERS = 3;
-
-function numbersIn({ obligations }: Hypothesis): readonly number[] {
-  const goals = obligations
-    .flatMap((each) => each.goals)
-    .flatMap(({ premise, conclusion }) => [premise, conclusion]);
-  const isField = (x: Expression): boolean =>
-    isTerm(x) && x.unknown?.read !== undefined && x.args.length > 0;
-  const numbers = goals
-    .flatMap((each) => subterms(each))
-    .filter(({ operator, args }) => (operator === '=' || operator === '<=') && args.some(isField))
-    .flatMap(({ args }) => args.filter((arg) => typeof arg === 'number'));
-  return [...new Set(numbers)].filter((number) => number > 0).slice(0, MAX_NUMBERS);
-}
-
-export function topologyOf(hypothesis: Hypothesis, runs: readonly Run[]): Topology {
-  const routes = runs.flatMap(({ samples, subject: { hosts } }) =>
-    samples
-      .flatMap(({ step }) => (hosts.length > 2 ? step.sends : []))
-      .map(({ src, dst, msg }) => ({
-        type: msg.type,
-        from: hosts.indexOf(src),
-        to: hosts.indexOf(dst),
-        size: hosts.length,
-      })),
-  );
-  const byType = [...Map.groupBy(routes, ({ type }) => type).values()];
-  const code = functionsIn((runs[0] as Run).subject.code)
-    .closures.map(({ source, node }) => source.textOf(node))
-    .join('\n');
-  return {
-    isRing: byType.some((all) => all.every(({ from, to, size }) => to === (from + 1) % size)),
-    singlesOutFirst:
-      /hosts(?:\[0\]|\.at\(0\)|: \[)|\] = hosts/.test(code)
-      || byType.some((all) => all.every(({ from, to }) => from === 0 || to === 0)),
-    numbers: numbersIn(hypothesis),
-    usesIndices: /\bindexOf\b/.test(code),
-  };
-}
+import { type Run, runOf } from '../samples.ts';
+import { Table, type World, type WorldHost } from './rows.ts';
+import { scopesOf } from './scopes.ts';
+import type { Lemma } from './source.ts';
+import { type Traits, traitsOf } from './traits.ts';
+import { type Change, Walk } from './walk.ts';
 
 function worldOf({ subject, roles, configuration }: Run, state: ConcreteState): World {
   const hosts = subject.hosts.map((name, index) => ({
@@ -67,60 +23,111 @@ function worldOf({ subject, roles, configuration }: Run, state: ConcreteState): 
   return { hosts, members, roles: configuration.roles ?? {}, ghost: state.ghost };
 }
 
-export function addSamples(tables: readonly Table[], run: Run): void {
-  const { channels } = run.subject;
-  const random = new Random(1);
-  const byTypes = Map.groupBy(tables, ({ scope }) => JSON.stringify(scope.types));
-  const cache = new Map<string, Map<string | undefined, readonly Table[]>>();
-  const tablesOf = (first: string, second?: string): readonly Table[] =>
-    cache
-      .getOrInsertComputed(first, () => new Map())
-      .getOrInsertComputed(
-        second,
-        () => byTypes.get(JSON.stringify(second === undefined ? [first] : [first, second])) ?? [],
-      );
-  const counts = new Map<Table, number>();
-  const maxFacts = MAX_FACTS / tables.length;
-  const sample = (table: Table, world: World, ...packets: readonly AnyPacket[]): void => {
-    let facts = counts.get(table) ?? 0;
-    if (facts > maxFacts) return;
-    const add = (row: Row): void => {
-      facts += table.scope.atoms.length;
-      table.add(row);
-    };
-    table.read(world, add, ...packets);
-    counts.set(table, facts);
-  };
-  const addPair = (world: World, first: AnyPacket, second: AnyPacket): void => {
-    for (const table of tablesOf(first.msg.type, second.msg.type))
-      sample(table, world, first, second);
-  };
-  const add = (state: ConcreteState, fresh: readonly AnyPacket[], hasChanged: boolean): void => {
-    const world = worldOf(run, state);
-    const { packets } = state;
-    for (const table of hasChanged ? (byTypes.get('[]') ?? []) : []) sample(table, world);
-    for (const packet of packets) {
-      if (!(fresh.includes(packet) || (hasChanged && random.happens(OLD_PACKETS / packets.length))))
-        continue;
-      for (const table of tablesOf(packet.msg.type)) sample(table, world, packet);
+/** The share of each number of hosts in the flexible role. Most patterns need three hosts, and are likelier with few. */
+const SHARES = new Map([
+  [1, 0.02],
+  [2, 0.15],
+  [3, 1],
+  [4, 0.25],
+  [5, 0.15],
+]);
+const BATCH_STEPS = 2_000;
+/** In a batch, the tables evaluate about this many facts. Each has the same part of them. */
+const BATCH_FACTS = 50_000_000;
+const MAX_BATCHES = 40;
+const SMALL_TABLE = 100;
+/** Sampling ends with a batch that has less novelty. */
+const SATURATED = 1;
+
+export class Samples {
+  readonly tables: readonly Table[];
+  readonly isWide: boolean;
+  readonly #walks: readonly { readonly walk: Walk; readonly share: number }[];
+  /** By the types of the first and second packet. */
+  readonly #byTypes = new Map<string | undefined, Map<string | undefined, Table[]>>();
+  readonly #traits: Traits;
+  #novelty = 0;
+  #batches = 0;
+  #isSaturated = false;
+
+  /** With `settings`, it also samples further numbers of hosts. */
+  constructor(
+    hypothesis: Hypothesis,
+    sampled: readonly Run[],
+    settings: Settings | undefined,
+    isWide: boolean,
+  ) {
+    const { system } = hypothesis;
+    const fixed = fixedHostCount(system.compiled);
+    const least = Math.min(...sampled.map(({ size }) => size));
+    const further = [...SHARES.keys()]
+      .map((count) => fixed + count)
+      .filter((size) => size > least && sampled.every((run) => run.size !== size))
+      .flatMap((size) => (settings && runOf(system.compiled, settings, size)) ?? []);
+    const runs = [...sampled, ...further];
+    const shareOf = ({ size }: Run): number => SHARES.get(size - fixed) ?? 0.1;
+    const greatest = Math.max(...runs.map(shareOf));
+    this.isWide = isWide;
+    this.#traits = traitsOf(hypothesis, sampled);
+    this.tables = scopesOf(system, this.#traits, isWide).map((scope) => new Table(scope));
+    for (const table of this.tables) {
+      const [first, second] = table.scope.types;
+      const bySecond = cached(this.#byTypes, first, () => new Map<string | undefined, Table[]>());
+      cached(bySecond, second, () => []).push(table);
     }
+    this.#walks = runs.map((run) => ({
+      walk: new Walk(run.subject, (state, step) => this.#add(run, state, step)),
+      share: shareOf(run) / greatest,
+    }));
+  }
+
+  /** Samples this many batches, or until few rows are new. */
+  extend(batches: number): void {
+    for (let count = 0; count < batches && !this.#isSaturated; count++) {
+      this.#novelty = 0;
+      for (const { walk, share } of this.#walks) {
+        for (const table of this.tables) table.budget = (share * BATCH_FACTS) / this.tables.length;
+        walk.extend(share * BATCH_STEPS);
+      }
+      this.#isSaturated = this.#novelty < SATURATED || ++this.#batches === MAX_BATCHES;
+    }
+  }
+
+  violates({ scope, literals }: Lemma): boolean {
+    return this.tables.some((each) => each.scope === scope && each.countViolations(literals) > 0);
+  }
+
+  /** Returns how new the state is. A new row of a small table says more than one of a large table. */
+  #add(run: Run, state: ConcreteState, change: Change | undefined): number {
+    const { channels } = run.subject;
+    const { packets } = state;
+    let novelty = 0;
+    const world = worldOf(run, state);
+    const read = (first?: AnyPacket, second?: AnyPacket, changed?: WorldHost): void => {
+      for (const table of this.#byTypes.get(first?.msg.type)?.get(second?.msg.type) ?? []) {
+        const { size } = table;
+        if (table.budget > 0) table.read(world, table.add, first, second, changed);
+        if (table.size > size) novelty = Math.max(novelty, SMALL_TABLE / table.size);
+      }
+    };
+    const { before, host = 0, fresh = [] } = change ?? {};
+    const hasChanged = state.hosts[host] !== before?.hosts[host];
+    const isGlobal =
+      before === undefined
+      || state.ghost !== before.ghost
+      || (hasChanged && host === 0 && this.#traits.singlesOutFirst);
+    const changed = isGlobal ? undefined : world.hosts[host];
+    if (hasChanged || isGlobal)
+      for (const packet of [undefined, ...packets]) read(packet, undefined, changed);
     for (const second of fresh) {
-      for (const first of packets.slice(0, packets.indexOf(second) + (channels ? 0 : 1))) {
-        addPair(world, first, second);
+      read(second);
+      for (const first of packets.slice(0, packets.lastIndexOf(second) + (channels ? 0 : 1))) {
+        read(first, second);
         if (!(channels?.isInOrder && first.src === second.src && first.dst === second.dst))
-          addPair(world, second, first);
+          read(second, first);
       }
     }
-  };
-  for (const state of initialStates(run.subject).slice(0, INITIAL_STATES)) add(state, [], true);
-  for (const { state, step } of run.samples) {
-    const { after, host, sends, hasThrown } = step;
-    const hasChanged = after.hosts[host] !== state.hosts[host] || after.ghost !== state.ghost;
-    if (!hasThrown)
-      add(
-        after,
-        sends.filter((each) => after.packets.includes(each)),
-        hasChanged,
-      );
+    this.#novelty += Math.min(1, novelty);
+    return novelty;
   }
 }

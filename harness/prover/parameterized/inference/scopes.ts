@@ -2,7 +2,7 @@
  * # What candidate invariants are about
  *
  * A *scope* is a list of variables, such as a packet and its sender. A candidate is a clause of facts about them, which
- * must hold for all their values.
+ * must hold for all their values. The first search uses the usual scopes and facts, and the second a *wide* choice.
  */
 
 import type { Type } from '../../symbolic/types.ts';
@@ -12,13 +12,19 @@ import type { ParameterizedSystem } from '../system.ts';
 import { isNameType } from '../types.ts';
 import {
   type Atom,
+  access,
   atomsOf,
   comparison,
   lookupsOf,
   type Operand,
   operandsOf,
+  orderOf,
+  quote,
   truth,
+  type Vocabulary,
+  WEIGHTS,
 } from './atoms.ts';
+import type { Traits } from './traits.ts';
 
 export interface HostVariable {
   readonly kind: 'host';
@@ -44,6 +50,8 @@ export interface Scope {
   readonly types: readonly string[];
   readonly variables: readonly Variable[];
   readonly atoms: readonly Atom[];
+  /** True if each clause has only one fact. */
+  readonly hasOnlyUnits?: boolean;
 }
 
 /** The source of the fields of the first and second packet. */
@@ -51,15 +59,6 @@ export const PACKETS = [
   { src: 'src', dst: 'dst', msg: 'msg' },
   { src: 'otherSrc', dst: 'otherDst', msg: 'otherMsg' },
 ] as const;
-
-/** What the code does with the list of hosts, and with numbers. */
-export interface Topology {
-  readonly isRing: boolean;
-  readonly singlesOutFirst: boolean;
-  readonly usesIndices: boolean;
-  /** The numbers other than 0 with which it compares fields. */
-  readonly numbers: readonly number[];
-}
 
 /** Scopes with more facts are left out. */
 const MAX_ATOMS = 400;
@@ -77,11 +76,22 @@ export const listSource = ({ name }: Role): string =>
 
 class Scopes {
   readonly #system: ParameterizedSystem;
-  readonly #topology: Topology;
+  readonly #traits: Traits;
+  readonly #isWide: boolean;
+  readonly #vocabulary: Vocabulary;
 
-  constructor(system: ParameterizedSystem, topology: Topology) {
+  constructor(system: ParameterizedSystem, traits: Traits, isWide: boolean) {
+    const { roles } = system.hosts;
     this.#system = system;
-    this.#topology = topology;
+    this.#traits = traits;
+    this.#isWide = isWide;
+    this.#vocabulary = {
+      totalOf: ([only, other]) =>
+        `${other === undefined ? listSource(roles[only as number] as Role) : 'hosts'}.length`,
+      mayBeIndex: ({ reads }) => reads.every(({ field }) => !traits.beyondIndices.has(field)),
+      unnamed: new Set(isWide ? [] : [...traits.interchangeable].map(quote)),
+      hasSuccessors: isWide,
+    };
   }
 
   get all(): readonly Scope[] {
@@ -89,16 +99,14 @@ class Scopes {
     const { channels, compiled } = this.#system;
     const hasPairs = channels === undefined || compiled.collects.length === 0;
     const pairs = types.flatMap((first, index) =>
-      (channels?.isInOrder ? types : types.slice(index)).map((second) =>
-        this.#scope([first, second], []),
-      ),
+      (channels?.isInOrder ? types : types.slice(index)).map((second) => [first, second]),
     );
     return [
-      ...this.#ofHosts().map((variables) => this.#scope([], variables)),
+      ...this.#ofHosts().flatMap((variables) => this.#scopes([], variables)),
       ...types.flatMap((type) =>
-        this.#ofPacket(type).map((variables) => this.#scope([type], variables)),
+        this.#ofPacket(type).flatMap((variables) => this.#scopes([type], variables)),
       ),
-      ...(hasPairs ? pairs : []),
+      ...(hasPairs ? pairs : []).flatMap((pair) => this.#scopes(pair, [])),
     ].filter(({ atoms }) => atoms.length <= MAX_ATOMS);
   }
 
@@ -121,30 +129,32 @@ class Scopes {
 
   #ofHosts(): readonly (readonly Variable[])[] {
     const ghost = this.#entries('entry', this.#globals());
+    const { isRing } = this.#traits;
     return [
       [],
       ...ghost.map((entry) => [entry]),
       ...this.#hosts('host').flatMap((host) => {
-        const entries = [...this.#entries('entry', this.#operandsOf(host)), ...ghost];
+        const operands = this.#operandsOf(host, 0);
+        const own = this.#entries('entry', operands);
         const others = this.#hosts('other').filter(
           ({ role }) => role !== host.role || role.count !== 1,
         );
         const later = others.filter(({ role }) => role.index >= host.role.index);
-        const relates = this.#operandsOf(host).some(
-          ({ fields, type }) => fields.length > 0 && mentionsNames(type),
-        );
-        const thirds = this.#hosts('third', { isStateless: !this.#topology.isRing });
+        const relates = operands.some(({ reads, type }) => reads.length > 0 && mentionsNames(type));
+        const thirds = this.#hosts('third', { isStateless: !(isRing || this.#isWide) });
+        const seconds = this.#isWide ? this.#entries('otherEntry', operands) : [];
         return [
           [host],
           ...later.map((other) => [host, other]),
-          ...(relates || this.#topology.isRing ? later : []).flatMap((other) =>
+          ...(relates || isRing ? later : []).flatMap((other) =>
             thirds.map((third) => [host, other, third]),
           ),
-          ...entries.flatMap((entry) => [
+          ...own.flatMap((entry) => seconds.map((second) => [host, entry, second])),
+          ...[...own, ...ghost].flatMap((entry) => [
             [host, entry],
             ...others.flatMap((other) => [
               [host, entry, other],
-              ...this.#entries('otherEntry', this.#operandsOf(other)).map((second) => [
+              ...this.#entries('otherEntry', this.#operandsOf(other, 1)).map((second) => [
                 host,
                 entry,
                 other,
@@ -165,127 +175,134 @@ class Scopes {
         ({ role }) => !(names && isNameType(names)) || names.roles.includes(role.index),
       );
     };
-    const [senders, receivers, hosts] = [
-      ends('sender', 'src'),
-      ends('receiver', 'dst'),
-      this.#hosts('host'),
-    ];
-    const withHosts = (firsts: readonly Variable[], seconds: readonly Variable[]) =>
+    const senders = ends('sender', 'src');
+    const receivers = ends('receiver', 'dst');
+    const hosts = this.#hosts('host');
+    const pairs = (firsts: readonly Variable[], seconds: readonly Variable[]) =>
       firsts.flatMap((first) => seconds.map((second) => [first, second]));
     const entries = this.#entries('entry', operands);
-    const onRing = withHosts(hosts, this.#hosts('other')).flatMap((two) =>
+    const onRing = pairs(hosts, this.#hosts('other')).flatMap((two) =>
       receivers.map((receiver) => [{ ...receiver, isStateless: true }, ...two]),
     );
+    const withEntries = (host: HostVariable) =>
+      pairs([host], this.#entries('entry', this.#operandsOf(host, 1)));
+    const wide = [
+      ...pairs([...senders, ...receivers], hosts),
+      ...[...senders, ...receivers].flatMap(withEntries),
+    ];
     return [
       [],
       ...[...senders, ...receivers, ...hosts, ...entries].map((each) => [each]),
-      ...withHosts(senders, receivers),
-      ...withHosts([...senders, ...receivers], hosts),
-      ...withHosts(entries, hosts),
-      ...hosts.flatMap((host) => withHosts([host], this.#entries('entry', this.#operandsOf(host)))),
-      ...(this.#topology.isRing ? onRing : []),
+      ...pairs(entries, hosts),
+      ...hosts.flatMap(withEntries),
+      ...(this.#traits.isRing ? onRing : []),
+      ...(this.#isWide ? [...pairs(senders, receivers), ...wide] : []),
     ];
   }
 
-  #packetOperands(type: string, index: number): readonly Operand[] {
-    const names = PACKETS[index] as (typeof PACKETS)[number];
+  #packetOperands(type: string, owner: number): readonly Operand[] {
+    const names = PACKETS[owner] as (typeof PACKETS)[number];
     const [packet] = partsOf(this.#system.types.packets.get(type) as Type);
     const fields = packet?.kind === 'record' ? packet.fields : [];
-    return asKeys(fields.flatMap(([name, field]) => operandsOf(names[name as 'msg'], field)));
+    const ofField = ([field, part]: readonly [string, Type]): readonly Operand[] =>
+      field === 'msg'
+        ? ofRecord(names.msg, part, owner)
+        : operandsOf(names[field as 'src'], part, [{ owner, field }]);
+    return asKeys(fields.flatMap(ofField));
   }
 
-  #operandsOf(variable: Variable): readonly Operand[] {
+  #operandsOf(variable: Variable, owner: number | undefined): readonly Operand[] {
     const { name } = variable;
     if (variable.kind === 'entry') {
-      const { type, fields } = variable.collection;
+      const { type, reads } = variable.collection;
       if (!('element' in type)) return [];
       const key =
         type.kind === 'set' || type.distinctBy?.length
           ? []
-          : operandsOf(`${name}Key`, type.key ?? NATURAL, fields);
-      return asKeys([...key, ...operandsOf(name, type.element, fields)]);
+          : operandsOf(`${name}Key`, type.key ?? NATURAL, reads);
+      return asKeys([...key, ...operandsOf(name, type.element, reads)]);
     }
     const { role, end, isStateless } = variable;
     const own = { kind: 'string', roles: [role.index], words: [] } as Type;
-    const hasIndex = this.#topology.usesIndices && role.name === undefined;
+    const hasIndex = this.#traits.usesIndices && role.name === undefined;
+    const indices = hasIndex ? operandsOf(`${name}Index`, NATURAL) : [];
+    const state = this.#system.types.hosts[role.index] as Type;
     return [
       ...asKeys(end ? [] : operandsOf(`${name}.name`, own)),
-      ...asKeys(hasIndex ? operandsOf(`${name}Index`, NATURAL) : []),
-      ...(isStateless
-        ? []
-        : operandsOf(`${name}.state`, this.#system.types.hosts[role.index] as Type)),
+      ...asKeys(indices.map((each) => ({ ...each, isIndex: true }))),
+      ...(isStateless ? [] : ofRecord(`${name}.state`, state, owner)),
     ];
   }
 
   #globals(): readonly Operand[] {
-    return operandsOf('ghost', this.#system.types.ghost, ['ghost']);
+    return operandsOf('ghost', this.#system.types.ghost);
   }
 
   /** The first host often has a task of its own. */
   #ofFirstHost(hasState: boolean): readonly Operand[] {
     const [role] = this.#system.hosts.roles as [Role];
-    if (!this.#topology.singlesOutFirst || role.name !== undefined) return [];
-    const first = this.#operandsOf({
-      kind: 'host',
-      name: 'hosts[0]',
-      role,
-      isStateless: !hasState,
-    });
-    return first.filter(({ text }) => !text.endsWith('Index'));
+    if (!this.#traits.singlesOutFirst || role.name !== undefined) return [];
+    const first = { kind: 'host', name: 'hosts[0]', role, isStateless: !hasState } as const;
+    return this.#operandsOf(first, undefined).filter(({ isIndex }) => !isIndex);
   }
 
-  #scope(types: readonly string[], variables: readonly Variable[]): Scope {
-    const { roles } = this.#system.hosts;
+  #scopes(types: readonly string[], variables: readonly Variable[]): readonly Scope[] {
     const hosts = variables.filter((each) => each.kind === 'host');
+    const ownerOf = (each: Variable): number => types.length + hosts.indexOf(each as HostVariable);
     const direct = [
       ...types.flatMap((type, index) => this.#packetOperands(type, index)),
-      ...variables.flatMap((each) => this.#operandsOf(each)),
+      ...variables.flatMap((each) => this.#operandsOf(each, ownerOf(each))),
       ...(types.length < 2 ? [...this.#ofFirstHost(hosts.length < 2), ...this.#globals()] : []),
     ];
     const operands = [...direct, ...lookupsOf(direct)];
-    const totalOf = ([only, other]: readonly number[]): string =>
-      `${other === undefined ? listSource(roles[only as number] as Role) : 'hosts'}.length`;
-    return {
-      types,
-      variables,
-      atoms: [
-        ...atomsOf(operands, totalOf),
-        ...this.#ofPlaces(hosts, operands),
-        ...this.#ofNumbers(operands),
-      ],
-    };
+    const numbers = operands.filter(({ sort, isIndex }) => sort === 'number' && !isIndex);
+    const atoms = [
+      ...atomsOf(operands, this.#vocabulary),
+      ...this.#ofRing(hosts),
+      ...numbers.flatMap((number) =>
+        this.#traits.numbers.flatMap((each) => orderOf(number, `${each}`, WEIGHTS.unusual)),
+      ),
+    ];
+    const units = hosts.length === 1 ? ofIndex(operands, numbers) : [];
+    return [
+      { types, variables, atoms },
+      ...(units.length > 0 ? [{ types, variables, atoms: units, hasOnlyUnits: true }] : []),
+    ];
   }
 
-  #ofNumbers(operands: readonly Operand[]): readonly Atom[] {
-    return operands
-      .filter(({ sort, fields }) => sort === 'number' && fields.length > 0)
-      .flatMap((operand) =>
-        this.#topology.numbers.flatMap((number) =>
-          (['===', '<', '>'] as const).map((operator) =>
-            comparison(operand, operator, `${number}`, 1.3),
-          ),
-        ),
-      );
-  }
-
-  /** Facts about the indices of hosts. */
-  #ofPlaces(hosts: readonly HostVariable[], operands: readonly Operand[]): readonly Atom[] {
-    if (this.#system.compiled.roles) return [];
+  #ofRing(hosts: readonly HostVariable[]): readonly Atom[] {
     const [a, b, c] = hosts.map(({ name }) => `${name}Index`);
-    const { isRing, usesIndices } = this.#topology;
+    if (this.#system.compiled.roles || !this.#traits.isRing || c === undefined) return [];
     const between = (x = '', y = '', z = '') =>
       truth(`(${x} < ${z} ? ${x} < ${y} && ${y} < ${z} : ${x} < ${y} || ${y} < ${z})`, []);
-    if (isRing && c) return [between(b, c, a), between(c, b, a)];
-    // Hosts often own the numbers that leave their index as a remainder.
-    const owned = operands.filter(
-      ({ sort, fields, text }) => sort === 'number' && fields.length > 0 && !text.startsWith('('),
-    );
-    return (usesIndices && a && !b ? owned : []).flatMap(({ text, fields }) =>
-      [text, `(${text} - 1)`].map((each) =>
-        comparison({ text: `${each} % hosts.length`, fields }, '===', a as string, 1.3),
-      ),
-    );
+    return [between(b, c, a), between(c, b, a)];
   }
+}
+
+/** The operands in the fields of a host's state, or of a message. */
+function ofRecord(text: string, type: Type, owner: number | undefined): readonly Operand[] {
+  const operands = operandsOf(text, type);
+  const fields = partsOf(type).flatMap((part) => ('fields' in part ? part.fields : []));
+  // The longest name comes first, since another may be its prefix.
+  const names = fields.map(([name]) => name).sort((a, b) => b.length - a.length);
+  return operands.map((operand) => {
+    const field = names.find((name) => operand.text.includes(access(text, name, false)));
+    return { ...operand, reads: field === undefined ? [] : [{ owner, field }] };
+  });
+}
+
+/** Hosts often own the numbers that leave their index as a remainder. */
+function ofIndex(operands: readonly Operand[], numbers: readonly Operand[]): readonly Atom[] {
+  const index = operands.find(({ isIndex }) => isIndex);
+  if (index === undefined) return [];
+  return numbers
+    .filter(({ isOptional }) => !isOptional)
+    .flatMap(({ text, reads }) => [
+      ...[text, `(${text} - 1)`].map((each) =>
+        comparison({ text: `${each} % hosts.length`, reads }, '===', index, WEIGHTS.constant),
+      ),
+      comparison({ text, reads }, '>', index, WEIGHTS.unusual),
+    ]);
 }
 
 const mentionsNames = (type: Type): boolean =>
@@ -293,5 +310,5 @@ const mentionsNames = (type: Type): boolean =>
     (part) => isNameType(part) || ('element' in part && mentionsNames(part.key ?? part.element)),
   );
 
-export const scopesOf = (system: ParameterizedSystem, topology: Topology): readonly Scope[] =>
-  new Scopes(system, topology).all;
+export const scopesOf = (...args: ConstructorParameters<typeof Scopes>): readonly Scope[] =>
+  new Scopes(...args).all;

@@ -4,6 +4,7 @@ import { afterAll, expect, test } from 'vitest';
 import { commit } from '../../../dev/testing/prover/protocols/commit.ts';
 import { election } from '../../../dev/testing/prover/protocols/election.ts';
 import { lockServer } from '../../../dev/testing/prover/protocols/lockServer.ts';
+import { paxos, paxosInvariants } from '../../../dev/testing/prover/protocols/paxos.ts';
 import { ringLeader } from '../../../dev/testing/prover/protocols/ringLeader.ts';
 import { toyConsensus } from '../../../dev/testing/prover/protocols/toyConsensus.ts';
 import twoPhase from '../../../examples/twoPhase.ts';
@@ -15,7 +16,8 @@ import { proveParameterized } from '../induction.ts';
 import { compile } from './source.ts';
 
 const SLOW = { timeout: 900_000 };
-const solvers = await Promise.all([0, 1, 2].map((seed) => openProofSolver({ seed })));
+const SEEDS = [0, 1, 2];
+const solvers = await Promise.all(SEEDS.map((seed) => openProofSolver({ seed })));
 afterAll(() => {
   for (const solver of solvers) solver.close();
 });
@@ -109,15 +111,18 @@ const twoPhaseGuarantees = {
   packetInvariants: {},
 };
 
-for (const { name, description } of [lockServer, ringLeader, toyConsensus, election, commit]) {
-  test.each([0, 1, 2])(
-    `${name} is proved from its guarantee, with the seed %i`,
-    SLOW,
-    async (seed) => {
-      const outcome = await prove(description, { seed });
-      expect(outcome, outcome.message).toMatchObject({ leastHosts: description.roles ? 2 : 1 });
-    },
-  );
+for (const { name, description } of [
+  lockServer,
+  ringLeader,
+  toyConsensus,
+  election,
+  commit,
+  paxos,
+]) {
+  test.each(SEEDS)(`${name} is proved from its guarantee, with the seed %i`, SLOW, async (seed) => {
+    const outcome = await prove(description, { seed });
+    expect(outcome, outcome.message).toMatchObject({ leastHosts: description.roles ? 2 : 1 });
+  });
 
   test.each(Object.keys(description.settings.wrong).slice(1))(
     `${name} is not proved with %s`,
@@ -145,17 +150,45 @@ test('a bug that no random behaviour reaches is not proved', SLOW, async () => {
   expect(await prove(counter(1_000), { hosts: 1 })).toMatchObject({ verdict: 'undecided' });
 });
 
-test('a small set of invariants is repeatable, and suffices without a search', SLOW, async () => {
-  const { description } = lockServer;
-  const { inferred } = await prove(description, { inference: 'small' });
-  expect((await prove(description, { inference: 'small' })).inferred).toEqual(inferred);
-  const pasted = { ...description };
+test.each([
+  ['the lock server', lockServer.description, 12],
+  ['Paxos', paxos.description, 15],
+])('a small set of invariants for %s suffices without a search', SLOW, async (_, bare, most) => {
+  const { inferred } = await prove(bare, { inference: 'small' });
+  expect(inferred.length).toBeLessThanOrEqual(most);
+  const pasted = { ...bare };
   for (const { table, name, source } of inferred)
     pasted[table] = { ...pasted[table], [name]: compile(source) };
-  expect(await prove(pasted, { inference: undefined })).toMatchObject({
-    verdict: 'proved',
-    inferred: [],
-  });
+  for (const seed of SEEDS)
+    expect(await prove(pasted, { inference: undefined, seed })).toMatchObject({
+      verdict: 'proved',
+      inferred: [],
+    });
+});
+
+test('the search is repeatable', SLOW, async () => {
+  const { inferred } = await prove(lockServer.description);
+  expect((await prove(lockServer.description)).inferred).toEqual(inferred);
+});
+
+const textbookPaxos = {
+  ...paxos.description,
+  ...paxosInvariants,
+  invariants: { ...paxos.description.invariants, ...paxosInvariants.invariants },
+};
+
+test.each(SEEDS)(
+  'Paxos is proved from its textbook invariants, with the seed %i',
+  SLOW,
+  async (seed) => {
+    const outcome = await prove(textbookPaxos, { inference: undefined, seed });
+    expect(outcome, outcome.message).toMatchObject({ verdict: 'proved', leastHosts: 1 });
+  },
+);
+
+test('three promises do not suffice for its textbook invariants', SLOW, async () => {
+  const outcome = await prove(textbookPaxos, { inference: undefined, wrong: 'three-promises' });
+  expect(outcome.message).toContain('no proof of "a proposal from the ballot of a decision on');
 });
 
 test('the search ends at its limit', SLOW, async () => {

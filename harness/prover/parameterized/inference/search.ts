@@ -2,34 +2,37 @@
  * # The search for invariants
  *
  * It starts from the goals of the description. While a goal has a counterexample, it assumes the simplest candidate that
- * excludes it. Each such *lemma* becomes a goal of every step. If no candidate excludes a lemma's counterexample, the lemma is
- * dropped, as in Houdini, and the goals that have assumed it are open again.
+ * excludes it. Each such *lemma* that the proof uses becomes a goal of every step, or is derived. If no candidate excludes a
+ * lemma's counterexample, the lemma is dropped, as in Houdini, and the goals that have used it are open again.
  *
  * Nothing in this folder is trusted: the lemmas are proved afterwards. All limits are counts, so the result is reproducible.
  */
-import { fixedHostCount } from '../../../models/compile/roles.ts';
-import type { Goal } from '../../proof/obligations.ts';
-import type { Status } from '../../smt/grounding.ts';
-import { and, cached, subterms } from '../../smt/terms.ts';
+import { cached } from '../../smt/terms.ts';
+import { Derivations, discharge, type Task, taskOf } from '../discharge.ts';
 import type { Settings } from '../hosts.ts';
-import type { Obligation } from '../obligations.ts';
-import { type Attempt, type Prover, SHALLOW, STAGES, type Stage, WITH_PAST } from '../prover.ts';
-import { type Run, runOf } from '../samples.ts';
+import type { Invariant } from '../invariants.ts';
+import {
+  type Claim,
+  DEEP,
+  keyOf,
+  type Prover,
+  SHALLOW,
+  type Stage,
+  type StepClaim,
+  WITH_PAST,
+} from '../prover.ts';
+import type { Run } from '../samples.ts';
+import { Abduction, type Failure } from './abduction.ts';
 import { Candidates } from './candidates.ts';
-import { Counterexample } from './counterexample.ts';
-import { Table } from './rows.ts';
-import { addSamples, topologyOf } from './samples.ts';
-import { scopesOf } from './scopes.ts';
-import type { Lemma } from './source.ts';
+import { Samples } from './samples.ts';
+import { isLemma, type Lemma } from './source.ts';
 
-interface Task {
-  readonly obligation: Obligation;
-  readonly goal: Goal;
+interface SearchTask extends Task {
   /** Absent for a goal of the description. */
   readonly lemma?: Lemma;
 }
 
-export interface DeadEnd extends Task {
+export interface DeadEnd extends StepClaim {
   readonly reason: string;
 }
 
@@ -42,192 +45,226 @@ interface SearchOptions {
   onProgress?(note: string): void;
 }
 
-const BEHAVIOURS = 30;
-/** Candidates are also tested with this many hosts in the flexible role. */
-const LARGER_SIZE = 4;
-const MAX_LITERALS = 3;
-/** A query counts as its instances, plus this. */
-const QUERY_COST = 100;
-const MAX_COST = 500_000;
-/** A goal may assume this many lemmas before the needless ones are removed. */
-const MAX_ASSUMED = 25;
-const LEMMA_STAGES = [SHALLOW, WITH_PAST];
+/** One way to settle a task, with new lemmas of up to this weight. */
+interface Plan {
+  readonly claim: Claim;
+  readonly stage: Stage;
+  readonly maxWeight: number;
+}
+
+/** One fact, three and an equation of names, and four. */
+const MAX_WEIGHTS = { unit: 1.3, narrow: 3.95, wide: 4.7 };
+/** Each dropped lemma shows that samples may be missing, and adds a batch. */
+const FIRST_BATCHES = 10;
+/** Of each of the two searches: see `abduction.ts`. */
+const MAX_COST = 400_000;
 
 class Search {
-  cost = 0;
-  /** For each proved goal, the lemmas that it has assumed. */
-  readonly #uses = new Map<Goal, readonly Lemma[]>();
   readonly #prover: Prover;
+  readonly #samples: Samples;
   readonly #candidates: Candidates;
-  readonly #roots: readonly Task[];
-  readonly #tasks = new Map<Lemma, readonly Task[]>();
-  /** What a goal has assumed, if one of those lemmas was dropped. */
-  readonly #remains = new Map<Goal, readonly Lemma[]>();
+  readonly #abduction: Abduction;
   readonly #options: SearchOptions;
+  readonly #roots: readonly SearchTask[];
+  readonly #tasks = new Map<Lemma, readonly SearchTask[]>();
+  /** For each proved goal of a step, the lemmas that it has used. */
+  readonly #uses = new Map<object, readonly Invariant[]>();
+  readonly #derivations = new Derivations();
+  /** What else a claim has used, if one of its lemmas was dropped. */
+  readonly #remains = new Map<object, readonly Invariant[]>();
 
-  constructor(prover: Prover, candidates: Candidates, options: SearchOptions) {
+  constructor(prover: Prover, samples: Samples, options: SearchOptions) {
+    const { obligations, invariants, system } = prover.hypothesis;
     this.#prover = prover;
-    this.#candidates = candidates;
+    this.#samples = samples;
+    this.#candidates = new Candidates(samples.tables, system.channels, samples.isWide);
+    this.#abduction = new Abduction(prover, this.#candidates, MAX_COST * (options.effort ?? 1));
     this.#options = options;
-    this.#roots = prover.hypothesis.obligations.flatMap((obligation) =>
-      obligation.goals.map((goal) => ({ obligation, goal })),
+    this.#roots = obligations.flatMap((obligation) =>
+      obligation.goals.map((goal) => taskOf(prover, { obligation, goal }, invariants)),
     );
   }
 
   /** The lemmas on which the goals of the description depend. */
   get lemmas(): readonly Lemma[] {
-    const usesOf = ({ goal }: Task) => this.#uses.get(goal) ?? this.#remains.get(goal) ?? [];
-    const lemmas = new Set(this.#roots.flatMap(usesOf));
+    const lemmasOf = (task: Task): readonly Lemma[] => {
+      const remains = [task.goal, task.derivable].flatMap(
+        (key) => (key && this.#remains.get(key)) ?? [],
+      );
+      return (this.#usesOf(task) ?? remains).filter(isLemma);
+    };
+    const lemmas = new Set(this.#roots.flatMap(lemmasOf));
     for (const lemma of lemmas)
-      for (const each of this.#tasksOf(lemma).flatMap(usesOf)) lemmas.add(each);
+      for (const each of this.#tasksOf(lemma).flatMap(lemmasOf)) lemmas.add(each);
     return [...lemmas];
   }
 
-  get #isExhausted(): boolean {
-    return this.cost > MAX_COST * (this.#options.effort ?? 1);
-  }
-
   async run(): Promise<DeadEnd | undefined> {
+    const maxWeight = MAX_WEIGHTS[this.#samples.isWide ? 'wide' : 'narrow'];
     for (let dropped = 0; ;) {
       const { lemmas } = this;
       this.#options.onProgress?.(
         `inferring invariants: ${lemmas.length} assumed, ${dropped} dropped`,
       );
       // The latest lemma comes first, so that a false one is dropped before much depends on it.
-      const tasks = [...lemmas.toReversed().flatMap((each) => this.#tasksOf(each)), ...this.#roots];
-      const task = tasks.find(({ goal }) => !this.#uses.has(goal));
+      const task = this.#tasksWith(lemmas.toReversed()).find((each) => !this.#usesOf(each));
       if (task === undefined) return undefined;
-      const result = await this.#attack(task, lemmas);
-      if (Array.isArray(result)) this.#uses.set(task.goal, result);
-      else if (this.#isExhausted) {
-        const root = this.#roots.find(({ goal }) => this.#uses.get(goal)?.length !== 0) ?? task;
+      const failure = await this.#settle(task, lemmas, this.#plansOf(task, maxWeight));
+      if (failure === undefined) continue;
+      if (this.#abduction.isExhausted) {
+        const root = this.#roots.find((each) => this.#usesOf(each)?.length !== 0) ?? task;
         return { ...root, reason: 'The search for invariants has reached its limit.' };
-      } else if (task.lemma === undefined)
-        return { ...task, reason: 'No inferred invariant helps.' };
-      else {
-        this.#drop(task.lemma, task.obligation, result);
+      }
+      if (task.lemma === undefined) return { ...task, reason: 'No inferred invariant helps.' };
+      const { step } = task.obligation;
+      this.#candidates.refute(task.lemma, failure.counterexample?.read(step.after, step.network));
+      this.#samples.extend(1);
+      const falsified = lemmas.filter((each) => this.#samples.violates(each));
+      for (const lemma of new Set([task.lemma, ...falsified])) {
+        this.#drop(lemma);
         dropped++;
       }
     }
   }
 
-  /** Tries to do without each lemma, the latest first. */
+  /** Tries to do without each lemma. Clauses with one fact may replace it, if that leaves fewer lemmas. */
   async shrink(): Promise<void> {
-    for (const lemma of this.lemmas.toReversed()) {
-      const others = this.lemmas.filter((each) => each !== lemma);
-      const users = [...this.#roots, ...others.flatMap((each) => this.#tasksOf(each))].filter(
-        ({ goal }) => this.#uses.get(goal)?.includes(lemma),
-      );
-      let isNeedless = true;
-      for (const { obligation, goal } of users)
-        isNeedless &&= await this.#prover.proves(obligation, goal, others, LEMMA_STAGES);
-      if (isNeedless) for (const { goal } of users) this.#uses.set(goal, others);
-    }
-  }
-
-  #tasksOf(lemma: Lemma): readonly Task[] {
-    const { obligations } = this.#prover.hypothesis;
-    return cached(this.#tasks, lemma, () =>
-      obligations.map((obligation) => ({ obligation, goal: obligation.keeps(lemma), lemma })),
-    );
-  }
-
-  #drop(lemma: Lemma, { step }: Obligation, counterexample: Counterexample | undefined): void {
-    this.#candidates.refute(lemma, counterexample?.read(step.after, step.network));
-    for (const [goal, uses] of this.#uses) {
-      if (!uses.includes(lemma)) continue;
-      this.#uses.delete(goal);
-      this.#remains.set(goal, uses);
-    }
-    for (const [goal, uses] of this.#remains)
-      this.#remains.set(
-        goal,
-        uses.filter((each) => each !== lemma),
-      );
-  }
-
-  async #run({ run, grounding: { cost } }: Attempt, stage: Stage): Promise<Status> {
-    const spent = (): number => QUERY_COST * cost.queries + cost.instances;
-    const before = spent();
-    const status = await run(stage);
-    this.cost += spent() - before;
-    return status;
-  }
-
-  /** Returns the lemmas of a proof, or else the last counterexample. */
-  async #attack(
-    task: Task,
-    known: readonly Lemma[],
-  ): Promise<Lemma[] | Counterexample | undefined> {
-    const { obligation, goal, lemma } = task;
-    const { state, network } = this.#prover.hypothesis;
-    const uses = [...new Set([...(lemma ? [lemma] : []), ...(this.#remains.get(goal) ?? [])])];
-    const names = subterms(and(goal.premise, goal.conclusion, obligation.step.premise)).map(
-      ({ unknown }) => unknown?.name,
-    );
-    const relevant = new Set(names.flatMap((name) => name?.split('.') ?? []));
-    const attempt = this.#prover.attempt(obligation, goal, uses);
-    let last: Counterexample | undefined;
-    for (const stage of lemma ? LEMMA_STAGES : STAGES) {
-      // Longer clauses are more often accidents, so provenance gets its chance first.
-      const maxLiterals =
-        stage === SHALLOW && !lemma && this.#prover.provenance ? MAX_LITERALS - 1 : MAX_LITERALS;
-      while (!this.#isExhausted && uses.length < MAX_ASSUMED) {
-        const status = await this.#run(attempt, stage);
-        if (status === 'refuted')
-          return stage === SHALLOW ? this.#withoutNeedless(task, uses, known) : uses;
-        const { round } = attempt.grounding;
-        if (status === 'unknown' || round === undefined) return last;
-        last = new Counterexample(this.#prover, round);
-        const wishes = { depth: stage.depth, maxLiterals, relevant, assumed: uses, known };
-        const next =
-          obligation.transition && this.#candidates.against(last.read(state, network), wishes);
-        if (next === undefined) break;
-        uses.push(next);
-        attempt.assume(next);
+    const tried = new Set<Lemma>();
+    for (;;) {
+      const { lemmas } = this;
+      const lemma = lemmas.find((each) => !tried.has(each));
+      if (lemma === undefined) return;
+      this.#options.onProgress?.(`inferring invariants: reducing ${lemmas.length}`);
+      tried.add(lemma);
+      const saved = this.#records.map((record) => [...record]);
+      this.#drop(lemma);
+      if (await this.#repair(lemmas, lemma)) continue;
+      for (const [index, record] of this.#records.entries()) {
+        record.clear();
+        for (const [key, uses] of saved[index] ?? []) record.set(key, uses);
       }
     }
-    return last;
   }
 
-  /** The last lemma has completed the proof, so it is likely to be needed. */
-  async #withoutNeedless(
-    { obligation, goal, lemma }: Task,
-    all: Lemma[],
-    known: readonly Lemma[],
-  ): Promise<Lemma[]> {
-    let uses = all;
-    for (const extra of all
-      .slice(0, -1)
-      .filter((each) => each !== lemma && !known.includes(each))) {
-      const others = uses.filter((each) => each !== extra);
-      if ((await this.#run(this.#prover.attempt(obligation, goal, others), SHALLOW)) === 'refuted')
-        uses = others;
+  /** Whether the open tasks are settled without a lemma, and with fewer than before. */
+  async #repair(before: readonly Lemma[], banned: Lemma): Promise<boolean> {
+    const maxWeight = banned.literals.length > 1 ? MAX_WEIGHTS.unit : 0;
+    for (;;) {
+      const { lemmas } = this;
+      const task = this.#tasksWith(lemmas.toReversed()).find((each) => !this.#usesOf(each));
+      if (task === undefined || lemmas.length > before.length) return lemmas.length < before.length;
+      const plans = this.#plansOf(task, maxWeight).filter(({ stage }) => stage !== DEEP);
+      const known = [...new Set([...before, ...lemmas])].filter((each) => each !== banned);
+      if (await this.#settle(task, known, plans, banned)) return false;
     }
-    return uses;
+  }
+
+  get #records(): readonly Map<object, readonly Invariant[]>[] {
+    return [this.#uses, this.#derivations, this.#remains];
+  }
+
+  #usesOf({ goal, derivable }: Task): readonly Invariant[] | undefined {
+    return (derivable && this.#derivations.get(derivable)) ?? this.#uses.get(goal);
+  }
+
+  #tasksWith(lemmas: readonly Lemma[]): readonly SearchTask[] {
+    return [...lemmas.flatMap((each) => this.#tasksOf(each)), ...this.#roots];
+  }
+
+  #tasksOf(lemma: Lemma): readonly SearchTask[] {
+    const prover = this.#prover;
+    return cached(this.#tasks, lemma, () =>
+      prover.hypothesis.obligations.map((obligation) => ({
+        ...taskOf(prover, { obligation, goal: obligation.keeps(lemma) }, [lemma]),
+        lemma,
+      })),
+    );
+  }
+
+  #plansOf(task: SearchTask, maxWeight: number): readonly Plan[] {
+    const { derivable, lemma, obligation } = task;
+    const plan = (claim: Claim, stage: Stage): Plan => ({ claim, stage, maxWeight });
+    const deep = lemma ? [] : [plan(task, DEEP)];
+    if (!(obligation.transition && this.#prover.provenance)) return [plan(task, SHALLOW), ...deep];
+    return [
+      plan(task, SHALLOW),
+      ...(derivable ? [plan({ derived: derivable }, WITH_PAST)] : []),
+      plan(task, WITH_PAST),
+      ...deep,
+    ];
+  }
+
+  /** Records the first proof. If there is none, returns the last failure of the step. */
+  async #settle(
+    task: SearchTask,
+    known: readonly Lemma[],
+    plans: readonly Plan[],
+    banned?: Lemma,
+  ): Promise<Failure | undefined> {
+    const { invariants } = this.#prover.hypothesis;
+    let failure: Failure = {};
+    for (const { claim, stage, maxWeight } of plans) {
+      const derived = 'derived' in claim ? claim.derived : undefined;
+      const allows = (each: Invariant) =>
+        each !== banned && (!derived || this.#derivations.allows(derived, each));
+      const remains = this.#remains.get(keyOf(claim))?.filter(isLemma) ?? [];
+      const given = derived ? invariants : [task.lemma ?? []].flat();
+      const assumed = [...new Set([...given, ...remains.filter((each) => known.includes(each))])];
+      const result = await this.#abduction.prove(claim, stage, {
+        assumed: assumed.filter(allows),
+        known,
+        allows,
+        maxWeight,
+        // A clause about the goal's own hosts and packets would only restate the invariant that is to be derived.
+        minDepth: derived ? 1 : 0,
+      });
+      if ('used' in result) {
+        if (derived) this.#derivations.set(derived, result.used);
+        else this.#uses.set(task.goal, result.used);
+        return undefined;
+      }
+      if (!derived) failure = result;
+    }
+    return failure;
+  }
+
+  #drop(lemma: Lemma): void {
+    for (const proofs of [this.#uses, this.#derivations] as Map<object, readonly Invariant[]>[])
+      for (const [key, uses] of proofs) {
+        if (!uses.includes(lemma)) continue;
+        proofs.delete(key);
+        this.#remains.set(key, uses);
+      }
+    for (const [key, uses] of this.#remains)
+      this.#remains.set(
+        key,
+        uses.filter((each) => each !== lemma),
+      );
   }
 }
 
 export async function inferInvariants(
   prover: Prover,
-  sampled: readonly Run[],
+  runs: readonly Run[],
   settings: Settings,
   options: SearchOptions,
 ): Promise<readonly Lemma[] | DeadEnd> {
-  const { system } = prover.hypothesis;
-  const size = fixedHostCount(system.compiled) + LARGER_SIZE;
-  const needsLarger = options.hosts === undefined && sampled.every((run) => run.size < size);
-  const larger = needsLarger ? runOf(system.compiled, settings, size) : undefined;
-  const runs = [...sampled, ...(larger ? [larger] : [])];
-  options.onProgress?.('sampling behaviours');
-  for (const run of runs) run.extend(BEHAVIOURS);
-  const tables = scopesOf(system, topologyOf(prover.hypothesis, runs)).map(
-    (scope) => new Table(scope),
-  );
-  for (const run of runs) addSamples(tables, run);
-  const search = new Search(prover, new Candidates(tables, system.channels), options);
-  const deadEnd = await search.run();
-  if (deadEnd) return deadEnd;
-  if (options.isSmall) await search.shrink();
-  return search.lemmas;
+  if ((await discharge(prover, [], 'usual')) === undefined) return [];
+  const searchWith = async (isWide: boolean): Promise<readonly Lemma[] | DeadEnd> => {
+    options.onProgress?.('sampling behaviours');
+    const samples = new Samples(
+      prover.hypothesis,
+      runs,
+      options.hosts ? undefined : settings,
+      isWide,
+    );
+    samples.extend(FIRST_BATCHES);
+    const search = new Search(prover, samples, options);
+    const deadEnd = await search.run();
+    if (deadEnd) return deadEnd;
+    if (options.isSmall) await search.shrink();
+    return search.lemmas;
+  };
+  const narrow = await searchWith(false);
+  return 'goal' in narrow ? searchWith(true) : narrow;
 }

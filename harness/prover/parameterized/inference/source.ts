@@ -15,10 +15,10 @@ export interface Lemma extends Invariant, InferredInvariant {
 
 export const compile = <Result>(source: string): Result => new Function(`return (${source});`)();
 
-const textOf = ({ atoms }: Scope, literal: Literal): string =>
+export const textOf = ({ atoms }: Scope, literal: Literal): string =>
   atoms[literal >> 1]?.texts[literal & 1] as string;
 
-const mentions = (text: string, name: string): boolean =>
+export const mentions = (text: string, name: string): boolean =>
   new RegExp(String.raw`(?<![\w$]|[^.]\.)${name}(?![\w$])`).test(
     text.replace(/'(?:\\.|[^'\\])*'/g, ''),
   );
@@ -103,3 +103,4 @@ export function lemmaOf(scope: Scope, literals: readonly Literal[]): Lemma {
     types,
   };
 }
+export const isLemma = (invariant: Invariant): invariant is Lemma => 'literals' in invariant;
