@@ -56,6 +56,8 @@ export type ForgottenEvents = (since: number) => readonly KeyEvent[] | undefined
 
 /** Features specific to a service of type `IronRSLStore`. */
 export interface StoreFeatures {
+  /** The store has at least this version. */
+  readonly version: number;
   /** The changes of all keys after a revision. */
   watch(since: number, signal: AbortSignal): AsyncIterable<KeyEvent>;
   /** Returns the key of the user with this name and password. Absent if the service has no users. */

@@ -36,7 +36,7 @@ async function serve(settings) {
   const port = await memoryRedisPort({ connect, close }, settings);
   const answerWatch = () => {
     held.shift()({ type: 'status', revision: 1 });
-    return answer({ type: 'committed', holds: false, replies: [] });
+    return answer({ type: 'committed', holds: true, replies: [{ type: 'notFound' }] });
   };
   return { ...port, held, answer, answerWatch, close, client: port.dial() };
 }

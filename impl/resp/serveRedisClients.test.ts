@@ -8,7 +8,7 @@ import {
   SERVICE,
 } from '../../harness/dev/testing/servers/memoryServers.ts';
 import { LIMITS } from '../../spec/apps/store.ts';
-import { LATEST_VERSION } from '../../spec/apps/storeMessages.ts';
+import { encodeManagement, LATEST_VERSION } from '../../spec/apps/storeMessages.ts';
 import { marshal, parse } from '../rsl/messages.ts';
 import { pollFrame, readPoll } from '../rsl/pollFrames.ts';
 import { storeServiceWithLimits } from '../store/machine/store.ts';
@@ -21,7 +21,8 @@ afterEach(() => void vi.useRealTimers());
 async function serve(service = {}, forgottenEvents = () => [], isCompatible = false) {
   const [, peer, , joining] = memoryServers();
   const store = storeServiceWithLimits({ ...LIMITS, changesBytes: 1_000 }).initialize();
-  store.version = LATEST_VERSION;
+  const upgrade = encodeManagement({ type: 'upgrade', version: LATEST_VERSION });
+  if (!isCompatible) store.handleRequest(Buffer.from(upgrade, 'latin1'));
   const answer = (frame) => {
     const poll = readPoll(frame);
     if (poll) return pollFrame(poll.id, store.handleRequest(poll.message));
@@ -60,8 +61,7 @@ async function serve(service = {}, forgottenEvents = () => [], isCompatible = fa
 }
 
 test('with compatible=true, a store has no times to live, so SET need not keep one', async () => {
-  const { store, send } = await serve({}, undefined, true);
-  store.version = 1;
+  const { send } = await serve({}, undefined, true);
   expect(await send('SET a v KEEPTTL; GET a; TTL a')).toMatch(/^\+OK\$1 v -ERR .*request is new/);
 });
 

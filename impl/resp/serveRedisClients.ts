@@ -98,6 +98,9 @@ function featuresOf(
   const store = new StoreClient(client);
   const users = new StoreUsers(client);
   return {
+    get version() {
+      return client.storeVersion;
+    },
     watch: (since, signal) => keyEvents(store, forgottenEvents, since, signal),
     login: hasUsers ? (name, password) => users.login(name, password) : undefined,
   };

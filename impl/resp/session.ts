@@ -17,7 +17,6 @@ import type { DataCommand, Execute, RequestPlan } from './requestPlan.ts';
 import type { Words } from './requestReader.ts';
 import type { ScanCursors } from './scanCursors.ts';
 import { Subscriptions } from './subscriptions.ts';
-import type { WatchedTimer } from './timerGuard.ts';
 
 /** The per-connection state that a client's commands set. */
 export class RespSession {
@@ -114,14 +113,17 @@ export const TRANSACTION_TOO_LARGE = new ErrorReply(
   `ERR a transaction has at most ${MAX_LIST_LENGTH} commands, ${MAX_LIST_LENGTH} watched keys and ${MAX_TRANSACTION_BYTES.standard} bytes`,
 );
 
+/** What `EXEC` requires of a watched key. */
+export type WatchCondition =
+  | { readonly type: 'untouched'; readonly revision: number; readonly timerChanges: number }
+  | { readonly type: 'unchanged'; readonly since: number };
+
 /** The next transaction of a connection. Its words are copies: a short word must not keep a large buffer in memory. */
 export class RedisTransaction {
   /** Absent before `MULTI`. */
   queue: { readonly command: RedisCommand; readonly words: Words }[] | undefined;
-  /** The store's revision when each key was first watched. Keys are in latin1, one character per byte. */
-  readonly watched = new Map<string, number>();
-  /** The times to live of the watched keys that existed at their `WATCH`. */
-  readonly timers = new Map<string, WatchedTimer>();
+  /** The condition from each key's first `WATCH`. Keys are in latin1, one character per byte. */
+  readonly watched = new Map<string, WatchCondition>();
   bytes = 0;
   /** True if a command or a `WATCH` was rejected, so that `EXEC` must fail. */
   isAborted = false;

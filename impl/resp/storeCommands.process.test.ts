@@ -66,37 +66,6 @@ describe('a transaction', () => {
     expect(await execAfter(() => other.set('b', 1))).toEqual([[null, 1]]);
   });
 
-  // A write before the last one that deletes a watched key needs another kind of guard.
-  test.for([[[]], [[['del', 'a']]]])(
-    'is not executed after EXPIRE or PERSIST, with %j',
-    async ([first]) => {
-      await serve();
-      const [redis, other] = [client(), client()];
-      const execAfter = async (seconds: number | undefined, meanwhile: () => unknown) => {
-        await other.mset('a', 1, 'n', 0, 'text', 'x');
-        if (seconds) await other.expire('a', seconds);
-        await store.advance(1);
-        await redis.watch('a');
-        await meanwhile();
-        const results = await redis.multi([...first, ['incr', 'text'], ['incr', 'n']]).exec();
-        return [
-          results?.slice(-2).map(([error, value]) => error?.message ?? value),
-          await other.get('n'),
-        ];
-      };
-      const [conflict, success] = [
-        [undefined, '0'],
-        [[expect.stringContaining('not an integer'), 1], '1'],
-      ];
-      expect(await execAfter(undefined, () => other.expire('a', 1000))).toEqual(conflict);
-      expect(await execAfter(1000, () => other.persist('a'))).toEqual(conflict);
-      expect(await execAfter(1000, () => other.expire('a', 2000))).toEqual(conflict);
-      expect(await execAfter(1000, () => other.expire('a', 10))).toEqual(conflict);
-      expect(await execAfter(1000, () => store.advance(500))).toEqual(success);
-      expect(await execAfter(undefined, () => other.expire('n', 1000))).toEqual(success);
-    },
-  );
-
   test('is aborted if it is too large, has a scan, or its WATCH failed', async () => {
     await serve();
     const redis = client();

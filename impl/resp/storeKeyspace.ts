@@ -22,6 +22,7 @@ import {
   type StoreRequest,
   type UserRequest,
 } from '../store/machine/storeMessages.ts';
+import { needsDowngrade } from './downgrade.ts';
 import {
   errorFromException,
   type Keyspace,
@@ -141,7 +142,7 @@ class StoreConnection implements Keyspace {
     const reply = decodeReply(bytes);
     if (reply === undefined) return INVALID_REPLY;
     const error = outdatedErrorOf(request, reply, this.#client);
-    return error === undefined ? reply : errorFromException(error);
+    return error === undefined || needsDowngrade(request) ? reply : errorFromException(error);
   }
 }
 

@@ -401,14 +401,25 @@ test('EXEC reports a missing right before a changed time to live', () => {
   expect(violationOf(FORBIDDEN_EXEC)).toBeUndefined();
 });
 
-test('detects an EXEC whose conflict hides a missing right', { tags: 'deep' }, async () => {
+test('detects an EXEC that misses a changed time to live', { tags: 'deep' }, async () => {
   const patch = {
-    file: 'impl/resp/timerGuard.ts',
-    find: 'rightsCheck(plan.request)',
-    replace: 'transactionOf([])',
+    file: 'impl/resp/transactions.ts',
+    find: "reply.type === 'stamp' ?",
+    replace: 'false ?',
   };
-  expect(await violationWithPatch(patch, FORBIDDEN_EXEC)).toMatch(
-    /without the right[\s\S]*actual +null/,
+  const commands = [
+    'SET a 1',
+    'WATCH a',
+    'EXPIRE a 31536000',
+    'PERSIST a',
+    'MULTI',
+    'DEL a',
+    'EXEC',
+  ];
+  const calls = [...FORBIDDEN_EXEC.calls.slice(0, -1), bobSends(1_000, ...commands)];
+  expect(violationOf({ ...FORBIDDEN_EXEC, calls })).toBeUndefined();
+  expect(await violationWithPatch(patch, { ...FORBIDDEN_EXEC, calls })).toMatch(
+    /unless one was rejected or a watched key has changed/,
   );
 });
 

@@ -54,7 +54,7 @@ const NOT_LOWERED = {
     sht/client/administrator:MAX_POLL_ATTEMPTS sht/client/originalMoves:MAX_PROBED_KEYS`,
   'only invalid input reaches it': 'network/connection/handshakeQueue:MAX_BUFFERED_BYTES',
   'a guarantee ends there': `
-    storage/manifest:MAX_STARTS store/client/storeWatch:MAX_TRACKED_REVISIONS resp/timerGuard:MAX_GUARDED_KEYS`,
+    storage/manifest:MAX_STARTS store/client/storeWatch:MAX_TRACKED_REVISIONS`,
   'small already, or chosen by the scenario': `
     network/peers/failureDetector:MAX_QUIET_CHECKS network/peers/failureDetector:MAX_MISSED_HEARTBEATS
     network/peers/serverProcesses:MAX_SILENCES
@@ -65,8 +65,6 @@ const NOT_LOWERED = {
     rsl/election:MAX_EPOCHS_UNDER_LOAD rsl/forwarding:MAX_DOUBLINGS
     rsl/retry:MAX_DOUBLINGS rsl/retry:MAX_MISSED_HEARTBEATS store/client/storeWatch:MAX_UNANSWERED_POLLS window=
     sht/client/arrange:MAX_COMMANDS_PER_ROUND`,
-  'chooses between two ways that other transactions both take':
-    'resp/timerGuard:MAX_COPIED_CONDITIONS resp/timerGuard:MAX_COPIED_BYTES resp/timerGuard:MAX_TESTED_KEYS',
   'only makes a counter wrap': 'storage/blockingCalls:MAX_ID',
   'needs more names than a world has': 'network/addresses/sharedLookups:MAX_NAMES',
   'needs more clients than a world has': 'network/connection/handshakeQueue:MAX_BURST',

@@ -61,12 +61,17 @@ async function randomHistory(random) {
     }
   }
   client.close();
-  const events = store.changes.read('', 0).changes.map(({ revision, type, key }) => ({
+  const events = store.changes.read({ prefix: '', since: 0 }).changes.map(({ revision, type, key }) => ({
     type: 'executed',
     step: 0,
     change: { revision, type, key },
   }));
-  return { login: 'password', limits: {}, calls, events };
+  return {
+    login: 'password',
+    limits: {},
+    calls,
+    events: [{ type: 'keyRevisions', step: -1 }, ...events],
+  };
 }
 
 function verdictOf(history) {

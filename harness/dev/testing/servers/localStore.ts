@@ -47,6 +47,10 @@ export class LocalStore implements StoreFeatures {
     return store;
   }
 
+  get version(): number {
+    return this.#store.version;
+  }
+
   get connected(): number {
     return this.#server?.connected ?? 0;
   }

@@ -28,6 +28,7 @@ import { UNNUMBERED_WRITE } from '../../../../impl/store/machine/keyspace.ts';
 import type { StoreStateMachine } from '../../../../impl/store/machine/store.ts';
 import { CHANGE_KEPT, REVISIONS_SKIPPED } from '../../../../impl/store/machine/storeChanges.ts';
 import { TICK_SUBMITTED } from '../../../../impl/store/timekeeper.ts';
+import { REVISIONS_VERSION } from '../../../../spec/apps/storeRevisions.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import type { SmallLimits } from '../../../simulator/smallLimits.ts';
 import { ServerView } from '../audit/serverView.ts';
@@ -77,6 +78,7 @@ class Listener implements ProbeListener {
   readonly #onTransfer: ((probe: Probe) => void) | undefined;
   #isObserved = true;
   #isReady: boolean | undefined;
+  #hasKeyRevisions = false;
   #flow: Partial<HostFlow> | undefined;
   #fileNumber = 0;
 
@@ -92,6 +94,7 @@ class Listener implements ProbeListener {
     this.#on(STEP_TAKEN, (action) => {
       this.view.onStep(action);
       this.#reportReadiness();
+      if (reportsChanges) this.#reportKeyRevisions();
       this.#markNewFile();
       if (action === 'adoptState') {
         shell.addOutput({ type: 'note', text: 'takes over the state of another replica' });
@@ -167,6 +170,13 @@ class Listener implements ProbeListener {
     if (value === undefined || value === this.#isReady) return;
     this.#isReady = value;
     observe(this.#shell, { type: 'readiness', isReady: value });
+  }
+
+  #reportKeyRevisions(): void {
+    const store = this.view.replica?.executor.app as Partial<StoreStateMachine> | undefined;
+    if (this.#hasKeyRevisions || (store?.version ?? 1) < REVISIONS_VERSION) return;
+    this.#hasKeyRevisions = true;
+    observe(this.#shell, { type: 'keyRevisions' });
   }
 
   #readLog(): void {

@@ -26,6 +26,13 @@ const sees = (revision, key, value = '1') => ({
   watch: 'w',
   change: { revision, type: 'set', key, value },
 });
+const UPGRADE = { type: 'keyRevisions' };
+const UNDONE = [
+  set('a'),
+  redis('WATCH a', 'OK'),
+  redis('EXPIRE a 31536000', 1),
+  redis('PERSIST a', 1),
+];
 const MULTI = [redis('MULTI', 'OK'), redis('INCR b', 'QUEUED')];
 
 /** Checks calls and events that start one after the other. */
@@ -90,7 +97,10 @@ test.for([
   ['EXEC that ignores a change', /^EXEC/, [redis('WATCH a', 'OK'), set('a'), ...MULTI, writing(redis('EXEC', [1]), 'b')]],
   ['a wrong reply at the end of a pipeline', /^GET/, [{ ...writing(redis('INCR a', 1), 'a'), length: 15 }, redis('GET a', '2')]],
   ['EXEC that fails after EXPIRE', ALLOWED, [set('a'), redis('WATCH a', 'OK'), redis('EXPIRE a 31536000', 1), ...MULTI, redis('EXEC', null)]],
-  ['EXEC that ignores EXPIRE', /^EXEC/, [set('a'), redis('WATCH a', 'OK'), redis('EXPIRE a 31536000', 1), ...MULTI, writing(redis('EXEC', [1]), 'b')]],
+  ['EXEC that ignores an undone EXPIRE', /^EXEC/, [UPGRADE, ...UNDONE, ...MULTI, writing(redis('EXEC', [1]), 'b')]],
+  ['the same before the upgrade', ALLOWED, [...UNDONE, UPGRADE, ...MULTI, writing(redis('EXEC', [1]), 'b')]],
+  ['EXEC that fails for an unchanged time to live', /^EXEC/, [UPGRADE, set('a'), redis('EXPIRE a 31536000', 1), redis('WATCH a', 'OK'), ...MULTI, redis('EXEC', null)]],
+  ['EXEC that ignores EXPIRE', /^EXEC/, [UPGRADE, set('a'), redis('WATCH a', 'OK'), redis('EXPIRE a 31536000', 1), ...MULTI, writing(redis('EXEC', [1]), 'b')]],
   ['EXEC that fails without a change', /^EXEC/, [redis('WATCH a', 'OK'), set('a/s'), ...MULTI, redis('EXEC', null)]],
   ['EXEC that reveals a hidden change', LEAK, [grant('a', 'none'), redis('WATCH a', 'OK'), set('a'), ...MULTI, redis('EXEC', null)]],
   ['half of a transaction', /get takes effect/, [...MULTI, redis('INCR b', 'QUEUED'), slow(writing(redis('EXEC', [1, 2]), 'b', 'b')), get('b', '1')]],

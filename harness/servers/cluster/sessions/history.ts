@@ -79,6 +79,8 @@ export type SessionEvent =
     }
   /** A restored store continues at a higher revision. */
   | { readonly type: 'skipped'; readonly from: number; readonly to: number }
+  /** A server's store has a version with revisions of keys. */
+  | { readonly type: 'keyRevisions' }
   | ({ readonly type: 'unnumbered' } & UnnumberedChange)
   | { readonly type: 'message'; readonly connection: string; readonly words: readonly string[] }
   | { readonly type: 'disconnected'; readonly connection: string }
@@ -111,6 +113,11 @@ const isDisruption = ({ fault, program, action, output }: ProgramStep): boolean 
 
 export const hasReached = ({ reached }: SessionHistory, limit: string, step: number): boolean =>
   (reached.get(limit) ?? Number.POSITIVE_INFINITY) <= step;
+
+/** True if the store certainly has revisions of keys from this step on. A restored store may have an earlier version. */
+export const hasKeyRevisions = ({ events }: SessionHistory, step: number): boolean =>
+  events.some((event) => event.type === 'keyRevisions' && event.step < step)
+  && events.every(({ type }) => type !== 'skipped');
 
 export const sessionHistoryOf = (
   steps: readonly ProgramStep[],

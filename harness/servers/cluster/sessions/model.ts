@@ -33,13 +33,17 @@ export interface State {
   readonly revision: number;
   readonly entries: Readonly<Record<string, { readonly value: string; readonly ttl: number }>>;
   readonly accounts: Accounts;
-  /** Each `WATCH` whose `EXEC` is still to come: its revision, and the times to live of the keys that it adds. */
-  readonly watches: Readonly<
-    Record<
-      string,
-      { readonly since: number; readonly ttls: readonly (readonly [string, number])[] }
-    >
-  >;
+  /** Each `WATCH` whose `EXEC` is still to come. */
+  readonly watches: Readonly<Record<string, Watch>>;
+}
+
+interface Watch {
+  readonly since: number;
+  /** The keys that it adds to its transaction. */
+  readonly keys: readonly string[];
+  readonly hasMissingKey: boolean;
+  /** True once the time to live of one of the keys was set or removed. */
+  readonly hasTimerChange: boolean;
 }
 
 export const NO_TTL = Number.POSITIVE_INFINITY;
@@ -72,15 +76,6 @@ export class Execution {
     return Math.abs(this.ttl(key) - ttl) < TOLERANCE_MS ? this.choose() : this.ttl(key) < ttl;
   }
 
-  /**
-   * Whether a key's time to live has changed. If it is about the same, the model cannot know, and allows both results.
-   */
-  hasOtherTtl(key: string, earlier: number): boolean {
-    const ttl = this.ttl(key);
-    if (ttl === NO_TTL && earlier === NO_TTL) return false;
-    return Math.abs(ttl - earlier) >= TOLERANCE_MS || this.choose();
-  }
-
   set(key: string, value: string, ttl = NO_TTL): void {
     this.#change({ ...this.state.entries, [key]: { value, ttl } }, { type: 'set', key, value });
   }
@@ -95,8 +90,12 @@ export class Execution {
   expire(key: string, ttl: number): boolean {
     const value = this.get(key);
     if (value === null || ttl <= 0) return this.delete(key);
-    if (ttl !== this.ttl(key))
-      this.state = { ...this.state, entries: { ...this.state.entries, [key]: { value, ttl } } };
+    if (ttl === NO_TTL && this.ttl(key) === NO_TTL) return true;
+    const entries = { ...this.state.entries, [key]: { value, ttl } };
+    const watches = { ...this.state.watches };
+    for (const [id, watch] of Object.entries(watches))
+      if (watch.keys.includes(key)) watches[id] = { ...watch, hasTimerChange: true };
+    this.state = { ...this.state, entries, watches };
     return true;
   }
 

@@ -9,6 +9,7 @@ import type { ClientCall } from '../../../programs/history.ts';
 import {
   type Change,
   format,
+  hasKeyRevisions,
   isError,
   NOT_EXECUTED,
   type RedisRequest,
@@ -17,7 +18,7 @@ import {
   type SessionHistory,
   TRANSIENT,
 } from './history.ts';
-import { type Atom, constant, type Effect, type Expected, listingAtoms } from './model.ts';
+import { type Atom, constant, type Effect, type Expected, listingAtoms, NO_TTL } from './model.ts';
 import { QUEUED_COMMANDS } from './redisCommands.ts';
 import { bytesOfSubscriptions, bytesOfWords, isRejectedByLimit } from './rejections.ts';
 import { Timeline } from './rights.ts';
@@ -44,7 +45,12 @@ export const matchesGlob = (pattern: string, text: string): boolean =>
 
 class Transaction {
   queue: { readonly text: string; readonly effect: Effect }[] | undefined;
-  readonly watches: { readonly id: string; readonly keys: readonly string[] }[] = [];
+  /** `isExact` is false if the store may have had no revisions of keys at that `WATCH`. */
+  readonly watches: {
+    readonly id: string;
+    readonly keys: readonly string[];
+    readonly isExact: boolean;
+  }[] = [];
   /** The keys that count against its budget, and the bytes of these and of its commands. */
   readonly keys = new Set<string>();
   bytes = 0;
@@ -196,13 +202,13 @@ export class RedisSession {
     return effect;
   }
 
-  #watch({ request, reply }: Call, keys: readonly string[]): Effect {
+  #watch({ request, reply, startStep }: Call, keys: readonly string[]): Effect {
     const transaction = this.#transaction;
     const id = `${request.connection} ${this.#commands}`;
     if (isError(reply)) transaction.isAborted = true;
-    else transaction.watches.push({ id, keys });
+    else transaction.watches.push({ id, keys, isExact: hasKeyRevisions(this.#history, startStep) });
     const needs = { reads: keys };
-    // A key that is already watched keeps the time to live that its first `WATCH` saw.
+    // Only the first `WATCH` of a key counts.
     const fresh = keys.filter((key) => !transaction.keys.has(key));
     const hasRevision = !isError(reply) || reply.error.startsWith(TOO_LARGE_ERROR);
     for (const key of hasRevision ? keys : []) {
@@ -214,7 +220,8 @@ export class RedisSession {
       readsRevision: true,
       run(store) {
         const { watches, revision } = store.state;
-        const watch = { since: revision, ttls: fresh.map((key) => [key, store.ttl(key)] as const) };
+        const hasMissingKey = !fresh.every((key) => store.has(key));
+        const watch = { since: revision, keys: fresh, hasMissingKey, hasTimerChange: false };
         if (transaction.isDecided)
           store.state = { ...store.state, watches: { ...watches, [id]: watch } };
         return 'OK';
@@ -239,13 +246,17 @@ export class RedisSession {
     return this.#discard({
       needs: all.length > 0 ? needs : undefined,
       run: (store) => {
-        const failed = watches.filter(({ id, keys }) => {
+        const failed = watches.filter(({ id, keys, isExact }) => {
           const { [id]: watch, ...others } = store.state.watches;
           if (watch === undefined) return false;
           store.state = { ...store.state, watches: others };
           const changes = this.#log.slice(watch.since, store.state.revision);
           if (changes.some(({ key }) => keys.includes(key))) return true;
-          if (watch.ttls.some(([key, ttl]) => store.hasOtherTtl(key, ttl))) return true;
+          if (isExact && (watch.hasTimerChange || !watch.hasMissingKey))
+            return watch.hasTimerChange;
+          // A server of the last release compares remaining times, and may find a conflict or miss one.
+          const hasTimer = watch.hasTimerChange || keys.some((key) => store.ttl(key) !== NO_TTL);
+          if (!isExact && hasTimer) return store.choose();
           // A store that has forgotten changes cannot rule out a conflict, so `EXEC` may fail without one.
           return mayForget && (changes.length > 0 || this.#history.isPartial) && store.choose();
         });
