@@ -48,11 +48,16 @@ export function isValidPart({ readOnly }: StoreEach, part: Bytes): boolean {
 export const STEP_WORK = 4;
 
 /**
- * The work of a part, given the changes before it. A part that is invalid, or manages users, counts by its length,
+ * The work of a part, given the store before it. A part that is invalid, or manages users, counts by its length,
  * which bounds the time to decode it.
  */
-export function workOfPart(each: StoreEach, part: Bytes, reply: Bytes, changes: ChangeLog): number {
-  const request = isValidPart(each, part) ? decodeRequest(part) : undefined;
+export function workOfPart(
+  each: StoreEach,
+  part: Bytes,
+  reply: Bytes,
+  { version, changes }: { readonly version: number; readonly changes: ChangeLog },
+): number {
+  const request = isValidPart(each, part) ? decodeRequest(part, version) : undefined;
   if (request === undefined) return part.length + reply.length;
   const decoded = decodeReply(reply);
   return workOf(request, changes) + (decoded && 'entries' in decoded ? decoded.entries.length : 0);

@@ -412,3 +412,11 @@ test('a key with a deadline expires by the wall clock, however little time the s
   request('expire', { ...K, ttl: 50 });
   expect(ttlAt(5, 9_999)).toBe(50n);
 });
+
+test('a part of a later version counts by its length, like any that is malformed', () => {
+  const requests = Array(2).fill(encodeRequest({ type: 'read', ...K }));
+  const repliesAt = (version) =>
+    createStore({ eachWork: 8 }, version)('each', { readOnly: true, maxReplyBytes: 99, requests })
+      .replies;
+  expect([repliesAt(5).length, repliesAt(6).length]).toEqual([1, 2]);
+});
