@@ -265,6 +265,18 @@ export class EntryPage {
   }
 }
 
+export const countIn = (pages: readonly EntryPage[]): number =>
+  pages.reduce((sum, { count }) => sum + count, 0);
+
+/** Yields the keys of consecutive pages, after the first `skipped` ones. */
+export function* keysIn(pages: readonly EntryPage[], skipped = 0): Generator<ByteString> {
+  let first = skipped;
+  for (const page of pages) {
+    for (let index = first; index < page.count; index++) yield page.keyAt(index);
+    first = Math.max(0, first - page.count);
+  }
+}
+
 /** Whether the entry at `aStart` in `a` has a lower key than that at `bStart` in `b`. */
 function hasLowerKey(a: Buffer, aStart: number, b: Buffer, bStart: number): boolean {
   const aLength = readInt32(a, aStart);

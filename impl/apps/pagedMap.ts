@@ -103,7 +103,7 @@ export class PagedMap {
     this.#remove(this.#seekForChange(key), this.#found, this.#found + 1);
   }
 
-  /** Deletes the keys from `from` up to `to`, or to the end. Returns their entries in order, in pages of their own. */
+  /** Deletes the keys from `from` up to `to`, or to the end. Returns their entries in order, in pages that must not change. */
   deleteRange(from: ByteString, to: ByteString | undefined): readonly EntryPage[] {
     const deleted: EntryPage[] = [];
     for (let next: ByteString | undefined = from; next !== undefined && isBelow(next, to);) {
@@ -111,25 +111,37 @@ export class PagedMap {
       const endIndex = to === undefined ? page.count : indexOf(page.find(to));
       next = end;
       if (endIndex <= firstIndex) continue;
-      for (const snapshot of this.#snapshots) {
-        for (let index = firstIndex; index < endIndex; index++)
-          snapshot.beforeChange(page.keyAt(index), true, { page, firstIndex: index, end });
-      }
-      const copy = new EntryPage(0);
-      copy.copyFrom(page, firstIndex, endIndex);
-      deleted.push(copy);
       this.#soughtKey = undefined;
-      this.#remove(page, firstIndex, endIndex);
+      const taken = this.#take(page, firstIndex, endIndex);
+      for (const snapshot of this.#snapshots) snapshot.afterDeletion(taken);
+      deleted.push(taken);
     }
     return deleted;
   }
 
+  /** Like {@link #remove}, but returns the entries. A whole page is not copied. */
+  #take(page: EntryPage, from: number, to: number): EntryPage {
+    if (to - from === page.count && this.#pages.length > 1) {
+      this.#subtract(page, from, to);
+      this.#removePage(this.#pageIndex);
+      return page;
+    }
+    const copy = new EntryPage(0);
+    copy.copyFrom(page, from, to);
+    this.#remove(page, from, to);
+    return copy;
+  }
+
   /** Removes the entries `[from, to)` of the sought page. */
   #remove(page: EntryPage, from: number, to: number): void {
-    for (let index = from; index < to; index++) this.#stampBytes -= page.stampBytesAt(index);
+    this.#subtract(page, from, to);
     page.remove(from, to);
-    this.#size -= to - from;
     this.#compact();
+  }
+
+  #subtract(page: EntryPage, from: number, to: number): void {
+    for (let index = from; index < to; index++) this.#stampBytes -= page.stampBytesAt(index);
+    this.#size -= to - from;
   }
 
   /**

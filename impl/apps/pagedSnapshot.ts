@@ -3,7 +3,8 @@
  *
  * `read` yields the entries that `pagedMap.ts` had when the snapshot began, from the live pages, in key order. The map
  * calls `beforeChange`, which saves the old value of a key that is still unread, or a {@link Gap} if the key is new. So
- * a snapshot's memory grows with the writes, whereas copying pages on write would soon copy all of them.
+ * a snapshot's memory grows with the writes, whereas copying pages on write would soon copy all of them. The pages
+ * of a deleted range no longer change, so it keeps those.
  */
 import type { Scratch } from '../framework/durable.ts';
 import { type EntryPage, encodeEntry, indexOf, type Run } from './entryPage.ts';
@@ -33,10 +34,37 @@ class Gap {
   }
 }
 
+/** A range, from a deleted key on, in which the snapshot has the entries `[from, to)` of a page that no longer changes. */
+class SavedRange {
+  readonly #page: EntryPage;
+  readonly #from: number;
+  readonly #to: number;
+  readonly end: ByteString;
+
+  constructor(page: EntryPage, from: number, to: number) {
+    this.#page = page;
+    this.#from = from;
+    this.#to = to;
+    this.end = successor(page.keyAt(to - 1));
+  }
+
+  encode(): readonly Run[] {
+    const all: Run[] = [];
+    for (let index = this.#from; index < this.#to;) {
+      const { runs, end } = this.#page.encode(index, this.#to);
+      for (const { bytes } of runs) all.push({ bytes, isView: false });
+      index = end;
+    }
+    return all;
+  }
+}
+
 interface SavedEntry {
   readonly value: StoredValue;
   readonly stamp: Stamp;
 }
+
+type Saved = SavedEntry | SavedRange | Gap;
 
 export const isBelow = (key: ByteString, end: ByteString | undefined): boolean =>
   end === undefined || key < end;
@@ -79,13 +107,13 @@ class PendingChunk {
 export class PagedSnapshot {
   /** All lower keys have been read. Undefined at the end. */
   #cursor: ByteString | undefined = '';
-  /** The saved value or gap of unread keys that have changed. `#changedKeys` has the same keys, in order. */
-  readonly #previous = new LargeMap<ByteString, SavedEntry | Gap>();
+  /** The saved value, range or gap of unread keys that have changed. `#changedKeys` has the same keys, in order. */
+  readonly #previous = new LargeMap<ByteString, Saved>();
   readonly #changedKeys = new OrderedKeys();
 
   /** Called before a key changes. The tail begins where the key is, or belongs. */
   beforeChange(key: ByteString, exists: boolean, { page, firstIndex, end }: PageTail): void {
-    if (isBelow(key, this.#cursor) || this.#isRecorded(key)) return;
+    if (this.#unrecordedFrom(key) !== key) return;
     if (exists)
       this.#previous.set(key, { value: page.valueAt(firstIndex), stamp: page.stampAt(firstIndex) });
     else {
@@ -95,11 +123,33 @@ export class PagedSnapshot {
     this.#changedKeys.add(key);
   }
 
-  /** Whether the key's state in the snapshot is saved already: it has an old value, or lies in a gap. */
-  #isRecorded(key: ByteString): boolean {
+  /** Called with consecutive entries that were just deleted, in a page that no longer changes. */
+  afterDeletion(page: EntryPage): void {
+    const indexOfBound = (bound: ByteString | undefined): number =>
+      bound === undefined ? page.count : indexOf(page.find(bound));
+    for (let from = 0; from < page.count;) {
+      const key = page.keyAt(from);
+      const unrecorded = this.#unrecordedFrom(key);
+      if (unrecorded !== key) {
+        from = indexOfBound(unrecorded);
+        continue;
+      }
+      const [nextChanged] = this.#changedKeys.from(key);
+      const to = indexOfBound(nextChanged);
+      this.#previous.set(key, new SavedRange(page, from, to));
+      this.#changedKeys.add(key);
+      from = to;
+    }
+  }
+
+  /** Returns `key` unless the snapshot has read or saved its state. Then returns the end of the range that it lies in. */
+  #unrecordedFrom(key: ByteString): ByteString | undefined {
+    if (isBelow(key, this.#cursor)) return this.#cursor;
     const start = this.#changedKeys.floor(key);
-    const previous = start === undefined ? undefined : this.#previous.get(start);
-    return previous instanceof Gap ? isBelow(key, previous.end) : start === key;
+    if (start === undefined) return key;
+    const previous = this.#previous.get(start) as Saved;
+    if ('value' in previous) return start === key ? successor(key) : key;
+    return isBelow(key, previous.end) ? previous.end : key;
   }
 
   /** A gap ends at the next key that is live or has changed. It absorbs a gap that begins there. */
@@ -113,8 +163,8 @@ export class PagedSnapshot {
     return next;
   }
 
-  #take(key: ByteString): SavedEntry | Gap {
-    const previous = this.#previous.get(key) as SavedEntry | Gap;
+  #take(key: ByteString): Saved {
+    const previous = this.#previous.get(key) as Saved;
     this.#previous.delete(key);
     this.#changedKeys.delete(key);
     return previous;
@@ -145,7 +195,7 @@ export class PagedSnapshot {
     if (chunk.length > 0) yield chunk.take(scratch);
   }
 
-  /** Moves the cursor past a run of unchanged entries, a changed key or a gap. Returns the entries that it has passed. */
+  /** Moves the cursor past a run of unchanged entries, a changed key, a saved range or a gap. Returns the entries that it has passed. */
   #advance({ page, firstIndex, end }: PageTail): readonly Run[] {
     const changed = this.#changedKeys.first;
     const hasChange = changed !== undefined && isBelow(changed, end);
@@ -161,9 +211,9 @@ export class PagedSnapshot {
       return [];
     }
     const previous = this.#take(changed);
-    if (previous instanceof Gap) {
+    if (!('value' in previous)) {
       this.#cursor = previous.end;
-      return [];
+      return previous instanceof Gap ? [] : previous.encode();
     }
     this.#cursor = successor(changed);
     return encodeEntry(changed, previous.value, previous.stamp);

@@ -151,6 +151,11 @@ export class Tap<Args extends readonly unknown[]> {
     this.name = name;
   }
 
+  /** False if `emit` does nothing, so that costly arguments can be skipped. */
+  get isObserved(): boolean {
+    return listener !== undefined;
+  }
+
   emit(...args: Args): void {
     listener?.onTap(this.name, args);
   }

@@ -10,7 +10,7 @@
 import { REVISIONS_VERSION } from '../../../spec/apps/storeRevisions.ts';
 import type { DEFAULT_LIMITS, StoreLimits } from '../../../spec/apps/storeState.ts';
 import { ENTRY_BYTES, type EntryMap } from '../../apps/entryMap.ts';
-import type { EntryPage } from '../../apps/entryPage.ts';
+import { countIn, type EntryPage, keysIn } from '../../apps/entryPage.ts';
 import type { ByteString, StoredValue } from '../../apps/fields.ts';
 import type { OutgoingMessage } from '../../apps/messages.ts';
 import { NO_STAMP, type Stamp } from '../../apps/stamps.ts';
@@ -36,6 +36,7 @@ export interface Expiry {
 
 /** The entries that a prefix had, and their timers. */
 export interface DeletedPrefix {
+  readonly prefix: ByteString;
   readonly pages: readonly EntryPage[];
   readonly expiries: readonly (readonly [ByteString, Expiry])[];
 }
@@ -164,18 +165,25 @@ export class Keyspace {
   deletePrefix(prefix: ByteString): DeletedPrefix {
     const pages = this.entries.deleteRange(prefix, endOfPrefix(prefix));
     const expiries: (readonly [ByteString, Expiry])[] = [];
-    for (const key of this.time.size + this.queues.size > 0 ? keysIn(pages) : []) {
+    for (const key of this.#keysToRelease(prefix, pages)) {
       const expiry = this.expiryOf(key);
       if (expiry !== undefined && this.uncommitted !== undefined) expiries.push([key, expiry]);
       this.#release(key);
     }
-    const deleted = { pages, expiries };
+    const deleted = { prefix, pages, expiries };
     if (this.uncommitted === undefined) this.#recordPrefix(deleted);
     else {
       this.uncommitted.items.push(deleted);
       this.uncommitted.count += countIn(pages);
     }
     return deleted;
+  }
+
+  /** Returns at least those deleted keys that have a timer or waiters. It scans the smaller of the two sets. */
+  #keysToRelease(prefix: ByteString, pages: readonly EntryPage[]): Iterable<ByteString> {
+    const { time, queues } = this;
+    if (countIn(pages) <= time.size + queues.size) return keysIn(pages);
+    return [...time.names(), ...queues.keys()].filter((key) => key.startsWith(prefix));
   }
 
   /** Records the changes of the transaction that has succeeded. */
@@ -194,8 +202,8 @@ export class Keyspace {
     if (this.queues.first(key) !== undefined) this.freed.add(key);
   }
 
-  #recordPrefix({ pages }: DeletedPrefix): void {
-    for (const key of keysIn(pages)) this.#recordChange(key, 'deleted');
+  #recordPrefix({ prefix, pages }: DeletedPrefix): void {
+    this.changes.noteDeletedPrefix(prefix, pages, this.committed);
   }
 
   #recordChange(key: ByteString, effect: KeyEffect): void {
@@ -207,12 +215,4 @@ export class Keyspace {
       changes.note(key, effect, this.hasRevisions && changes.revision > this.committed);
     else UNNUMBERED_WRITE.emit(key, typeof effect === 'string' ? undefined : effect.value);
   }
-}
-
-export const countIn = (pages: readonly EntryPage[]): number =>
-  pages.reduce((sum, { count }) => sum + count, 0);
-
-function* keysIn(pages: readonly EntryPage[]): Generator<ByteString> {
-  for (const page of pages)
-    for (let index = 0; index < page.count; index++) yield page.keyAt(index);
 }

@@ -7,13 +7,15 @@
  * The changes of one request are a *commit*. Each but the first is marked as *later*.
  *
  * One request can write more than the budget. So the keys of forgotten changes are kept for longer, within a second budget.
- * They are not part of the replicated state, and no request reads them. Only the server does, for its watchers.
+ * They are not part of the replicated state, and no request reads them. Only the server does, for its watchers. Of a large
+ * prefix that is deleted, it remembers just the prefix.
  */
 
 import type { ChangeLimits } from '../../../spec/apps/storeChanges.ts';
 import type { ChangeMessage, Commit } from '../../../spec/apps/storeMessages.ts';
 import { DEFAULT_LIMITS } from '../../../spec/apps/storeState.ts';
 import { ENTRY_BYTES } from '../../apps/entryMap.ts';
+import { countIn, type EntryPage, keysIn } from '../../apps/entryPage.ts';
 import { type ByteString, bytesOf, type StoredValue } from '../../apps/fields.ts';
 import { MAX_LIST_LENGTH } from '../../apps/messages.ts';
 import { Limit, Tap } from '../../framework/probes.ts';
@@ -78,6 +80,15 @@ interface Selection {
   readonly since: number;
 }
 
+/** The changes after revision `from`, up to `to`, have deleted keys with this prefix. They were forgotten at once. */
+interface SkippedPrefix {
+  readonly prefix: ByteString;
+  readonly from: number;
+  readonly to: number;
+  /** The forgotten changes up to `from`. */
+  readonly earlierKeys: StoreChanges | undefined;
+}
+
 export class StoreChanges {
   readonly #limits: ChangeLimits;
   readonly #chunkBytes: number;
@@ -87,6 +98,7 @@ export class StoreChanges {
   readonly #keepsForgottenKeys: boolean;
   /** The latest forgotten changes, without values. */
   #forgottenKeys: StoreChanges | undefined;
+  #skippedPrefix: SkippedPrefix | undefined;
   #largeCommits: readonly CommitBounds[] = [];
 
   constructor(limits: ChangeLimits, chunkBytes: number, keepsForgottenKeys = true) {
@@ -120,6 +132,28 @@ export class StoreChanges {
     else this.keep({ type: 'set', revision, key, value: effect.value.toString('latin1') }, isLater);
   }
 
+  /**
+   * Records the deletion of the keys in `pages`, by a request that began at revision `committed`. The first keys are only
+   * counted if the others exceed the budget, so the time is bounded.
+   */
+  noteDeletedPrefix(prefix: ByteString, pages: readonly EntryPage[], committed: number): void {
+    const maxKept = Math.floor(this.#limits.changesBytes / (ENTRY_BYTES + prefix.length));
+    const skipped = Math.max(0, countIn(pages) - maxKept);
+    if (skipped > 0) {
+      const from = this.revision;
+      let revision = from;
+      for (const key of CHANGE_KEPT.isObserved ? keysIn(pages).take(skipped) : []) {
+        CHANGE_KEPT.emit({ type: 'deleted', revision: revision + 1, key }, revision > committed);
+        revision++;
+      }
+      while (this.forgotten < from) this.#forgetOldest();
+      const skippedPrefix = { prefix, from, to: from + skipped, earlierKeys: this.#forgottenKeys };
+      this.startAt(skippedPrefix.to);
+      this.#skippedPrefix = skippedPrefix;
+    }
+    for (const key of keysIn(pages, skipped)) this.note(key, 'deleted', this.revision > committed);
+  }
+
   /** Continues at a higher revision, and forgets all changes. */
   skipTo(revision: number): void {
     REVISIONS_SKIPPED.emit(this.revision, revision);
@@ -130,6 +164,7 @@ export class StoreChanges {
   startAt(revision: number): void {
     this.#queue = new ChangeQueue(this.#chunkBytes, revision);
     this.#forgottenKeys = undefined;
+    this.#skippedPrefix = undefined;
     this.#bytes = 0;
   }
 
@@ -155,11 +190,13 @@ export class StoreChanges {
   /** Charges a new change to the budget, and forgets the oldest ones that no longer fit. */
   #charge(payloadBytes: number): void {
     this.#bytes += ENTRY_BYTES + payloadBytes;
-    while (CHANGES_BYTES.hitIf(this.#bytes > this.#limits.changesBytes)) {
-      if (this.#keepsForgottenKeys) this.#keepOldestKey();
-      this.#bytes -= this.#bytesOf(this.forgotten + 1);
-      this.#queue.shift();
-    }
+    while (CHANGES_BYTES.hitIf(this.#bytes > this.#limits.changesBytes)) this.#forgetOldest();
+  }
+
+  #forgetOldest(): void {
+    if (this.#keepsForgottenKeys) this.#keepOldestKey();
+    this.#bytes -= this.#bytesOf(this.forgotten + 1);
+    this.#queue.shift();
   }
 
   /** Once the budget is used, this runs for every write. So it copies the key without making a string of it. */
@@ -175,25 +212,37 @@ export class StoreChanges {
     this.#forgottenKeys.#charge(keyLength);
   }
 
-  /** Returns the keys of the forgotten changes if none after `since` is missing. */
-  #forgottenKeysAfter(since: number): StoreChanges | undefined {
-    const keys = this.#forgottenKeys;
-    return keys !== undefined && keys.forgotten <= since ? keys : undefined;
+  /** Advances `since` past all forgotten changes, if it is known that none of them is selected. */
+  skipForgotten(selection: Selection): number {
+    const { prefix, isKey, since } = selection;
+    if (since >= this.forgotten) return since;
+    const skipped = this.#skippedPrefix;
+    if (skipped !== undefined && since < skipped.to) {
+      const overlaps =
+        prefix.startsWith(skipped.prefix) || (!isKey && skipped.prefix.startsWith(prefix));
+      if (overlaps || this.#maySelect(skipped.earlierKeys, selection, skipped.from)) return since;
+    }
+    const rest = { prefix, isKey: isKey === true, since: Math.max(since, skipped?.to ?? 0) };
+    return this.#maySelect(this.#forgottenKeys, rest, this.forgotten) ? since : this.forgotten;
   }
 
-  /** Advances `since` past all forgotten changes, if it is known that none of them is selected. */
-  skipForgotten({ prefix, isKey, since }: Selection): number {
-    const keys = since < this.forgotten ? this.#forgottenKeysAfter(since) : undefined;
-    if (keys === undefined) return since;
+  /** False if `keys` has all changes of the selection's revisions up to `last`, and none of them is selected. */
+  #maySelect(
+    keys: StoreChanges | undefined,
+    { prefix, isKey, since }: Selection,
+    last: number,
+  ): boolean {
+    if (since >= last) return false;
+    if (keys === undefined || since < keys.forgotten) return true;
     const truncated = prefix.slice(0, MAX_FORGOTTEN_KEY_BYTES.value);
-    for (let previous = since; previous < keys.revision; previous++)
-      if (keys.#matches(previous + 1, truncated, isKey)) return since;
-    return this.forgotten;
+    for (let previous = since; previous < last; previous++)
+      if (keys.#matches(previous + 1, truncated, isKey)) return true;
+    return false;
   }
 
   /** The next forgotten changes after a revision, as many as a reply may have. Empty if their keys are not known. */
   forgottenEvents(since: number) {
-    const reply = this.#forgottenKeysAfter(since)?.read({ prefix: '', since });
+    const reply = this.#forgottenKeys?.read({ prefix: '', since });
     if (reply?.type !== 'changed') return [];
     return reply.changes.map(({ type, revision, key }) => ({
       type: type === 'setLong' ? ('set' as const) : type,

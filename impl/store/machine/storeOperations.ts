@@ -3,13 +3,14 @@
  *
  * A transaction modifies the entries directly and keeps an undo log, to roll back if one of its operations fails.
  */
+
 import { MAX_TTL } from '../../../spec/apps/storeMessages.ts';
 import type { KeyValuePair } from '../../apps/entryMap.ts';
+import { countIn } from '../../apps/entryPage.ts';
 import { type ByteString, bytesOf, isSameValue, type StoredValue } from '../../apps/fields.ts';
 import type { IncomingMessage } from '../../apps/messages.ts';
 import type { Stamp } from '../../apps/stamps.ts';
 import {
-  countIn,
   type DeletedPrefix,
   type Expiry,
   INVALID,

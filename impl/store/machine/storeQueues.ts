@@ -43,6 +43,11 @@ export class StoreQueues {
     return name === undefined ? undefined : this.#byTicket.get(Number(name));
   }
 
+  /** The keys that have waiters. */
+  keys(): Iterable<ByteString> {
+    return this.#byKey.keys();
+  }
+
   find(key: ByteString, value: ByteString): QueuedWaiter | undefined {
     return this.#byKey.get(key)?.get(value);
   }

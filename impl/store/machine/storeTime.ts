@@ -38,6 +38,11 @@ export class TimerTable {
     return first === undefined ? Number.POSITIVE_INFINITY : readDeadline(first);
   }
 
+  *names(): Generator<ByteString> {
+    yield* this.#starting.keys();
+    yield* this.#deadlines.keys();
+  }
+
   get(key: ByteString): StoredTimer | undefined {
     return this.size === 0 ? undefined : (this.#starting.get(key) ?? this.#deadlines.get(key));
   }
