@@ -33,6 +33,8 @@ export class Grounding implements Shared {
   named: readonly Expression[] = [];
   /** The explanation of the last model. */
   round: Round | undefined;
+  /** False if the limits have ended the last search for instances. */
+  isSaturated = false;
   /** The number of queries so far, and of the instances in all of them. */
   readonly cost = { queries: 0, instances: 0 };
   /** After a refutation, the tags of the formulas that it has used. */
@@ -87,6 +89,7 @@ export class Grounding implements Shared {
       const isExhausted = count >= rounds || size > instances;
       const fresh = this.round.found.values().filter((each) => !this.#parts.has(each));
       for (const each of fresh.take(isExhausted ? 0 : MAX_ADDED)) this.#add(each);
+      this.isSaturated = !isExhausted;
       if (this.#isSolved && this.#parts.size === size) return 'open';
       const status = await this.#query();
       if (status !== 'open') return status;

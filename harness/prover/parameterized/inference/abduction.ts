@@ -7,6 +7,7 @@ import { Counterexample } from './counterexample.ts';
 import { isLemma } from './source.ts';
 
 export interface Failure {
+  /** Present if it lacks no instance, and no candidate excludes it. */
   readonly counterexample?: Counterexample;
 }
 
@@ -21,7 +22,8 @@ interface Lemmas extends Pick<Wishes, 'known' | 'allows' | 'maxWeight' | 'minDep
 
 /** A query counts as its instances, plus this. */
 const QUERY_COST = 50;
-const MAX_ASSUMED = 30;
+/** A proof may try this many lemmas, counting those that come together as one. */
+const MAX_TRIES = 30;
 
 export class Abduction {
   readonly #prover: Prover;
@@ -43,7 +45,7 @@ export class Abduction {
     const assumed = [...lemmas.assumed];
     const attempt = this.#prover.attempt(claim, assumed);
     const isInitial = 'goal' in claim && claim.obligation.transition === undefined;
-    while (!this.isExhausted && assumed.length < MAX_ASSUMED) {
+    for (let tries = 0; tries < MAX_TRIES && !this.isExhausted; tries++) {
       const status = await this.#run(attempt, stage);
       if (status === 'refuted') return this.#withoutNeedless(attempt, stage, assumed, lemmas);
       const { round } = attempt.grounding;
@@ -53,7 +55,7 @@ export class Abduction {
       const next = isInitial
         ? []
         : this.#candidates.against(counterexample.read(state, network), wishes);
-      if (next.length === 0) return { counterexample };
+      if (next.length === 0) return attempt.grounding.isSaturated ? { counterexample } : {};
       assumed.push(...next);
       for (const each of next) attempt.assume(each);
     }

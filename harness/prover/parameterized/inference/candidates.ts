@@ -102,18 +102,18 @@ function rename(text: string, names: ReadonlyMap<string, string>): string | unde
 export class Candidates {
   readonly #tables: readonly Table[];
   readonly #channels: Subject['channels'];
-  /** In a narrow search, only a clause with one fact may be about a field on which the counterexample does not rely. */
-  readonly #isWide: boolean;
+  /** Unless it is true, only a clause with one fact may be about a field on which the counterexample does not rely. */
+  readonly #isLax: boolean;
   /** By their source. */
   readonly #lemmas = new Map<string, Lemma>();
   readonly #refuted = new Set<Lemma>();
   /** The rows of states that follow a counterexample which no candidate has excluded. */
   readonly #successors = new Map<Table, Suspect[]>();
 
-  constructor(tables: readonly Table[], channels: Subject['channels'], isWide: boolean) {
+  constructor(tables: readonly Table[], channels: Subject['channels'], isLax: boolean) {
     this.#tables = tables;
     this.#channels = channels;
-    this.#isWide = isWide;
+    this.#isLax = isLax;
   }
 
   /** Returns the known lemmas that exclude the example, or else the best new ones. */
@@ -151,11 +151,14 @@ export class Candidates {
   }
 
   /** Gives up a lemma. No candidate has excluded the state before the step, so those that fail after it go too. */
-  refute(lemma: Lemma, after: Example | undefined): void {
+  refute(lemma: Lemma, step?: { readonly before: Example; readonly after: Example }): void {
     this.#refuted.add(lemma);
-    for (const table of after ? this.#tables : []) {
-      const suspects = this.#suspectsIn(table, after as Example, Number.POSITIVE_INFINITY);
-      cached(this.#successors, table, () => []).push(...suspects);
+    if (step === undefined) return;
+    for (const table of this.#tables) {
+      const suspectsIn = (example: Example) => this.#suspectsIn(table, example, Number.POSITIVE_INFINITY);
+      const old = new Set(suspectsIn(step.before).map(({ row }) => hashOf(row)));
+      const fresh = suspectsIn(step.after).filter(({ row }) => !old.has(hashOf(row)));
+      cached(this.#successors, table, () => []).push(...fresh);
     }
   }
 
@@ -168,7 +171,7 @@ export class Candidates {
     const leastWeight = Math.max(WEIGHTS.names[0] * length, length - 2 * (1 - WEIGHTS.names[0]));
     if (base + leastWeight >= maxCost || leastWeight > maxWeight) return [];
     if (length > 1 && (scope.hasOnlyUnits || depth < minDepth)) return [];
-    const isFree = length === 1 || (this.#isWide && length < MAX_LITERALS);
+    const isFree = length === 1 || (this.#isLax && length < MAX_LITERALS);
     const mask = isFree ? maskOf(scope, () => true) : relevant;
     const successors = this.#successors.get(table) ?? [];
     return table.clausesAgainst(row, length, mask).flatMap((literals): readonly Candidate[] => {

@@ -1,5 +1,6 @@
 /** # Fills the tables with the rows of random behaviours */
 import { fixedHostCount } from '../../../models/compile/roles.ts';
+import { Random } from '../../../simulator/random.ts';
 import { cached } from '../../smt/terms.ts';
 import type { AnyPacket, ConcreteState } from '../../systems/subject.ts';
 import type { Settings } from '../hosts.ts';
@@ -33,10 +34,13 @@ const SHARES = new Map([
 ]);
 const BATCH_STEPS = 2_000;
 /** In a batch, the tables evaluate about this many facts. Each has the same part of them. */
-const BATCH_FACTS = 50_000_000;
-const MAX_BATCHES = 40;
+const BATCH_FACTS = 120_000_000;
+const FIRST_BATCHES = 10;
+const MAX_BATCHES = 30;
+/** After a change of a host, this many pairs of old packets are read with it. */
+const OLD_PAIRS = 8;
 const SMALL_TABLE = 100;
-/** Sampling ends with a batch that has less novelty. */
+/** The first sampling ends with a batch that has less novelty. */
 const SATURATED = 1;
 
 export class Samples {
@@ -46,9 +50,9 @@ export class Samples {
   /** By the types of the first and second packet. */
   readonly #byTypes = new Map<string | undefined, Map<string | undefined, Table[]>>();
   readonly #traits: Traits;
+  readonly #random = new Random(1);
   #novelty = 0;
   #batches = 0;
-  #isSaturated = false;
 
   /** With `settings`, it also samples further numbers of hosts. */
   constructor(
@@ -79,17 +83,18 @@ export class Samples {
       walk: new Walk(run.subject, (state, step) => this.#add(run, state, step)),
       share: shareOf(run) / greatest,
     }));
+    do this.extend();
+    while (this.#batches < FIRST_BATCHES && this.#novelty >= SATURATED);
   }
 
-  /** Samples this many batches, or until few rows are new. */
-  extend(batches: number): void {
-    for (let count = 0; count < batches && !this.#isSaturated; count++) {
-      this.#novelty = 0;
-      for (const { walk, share } of this.#walks) {
-        for (const table of this.tables) table.budget = (share * BATCH_FACTS) / this.tables.length;
-        walk.extend(share * BATCH_STEPS);
-      }
-      this.#isSaturated = this.#novelty < SATURATED || ++this.#batches === MAX_BATCHES;
+  /** Samples a further batch, up to a limit. */
+  extend(): void {
+    if (this.#batches === MAX_BATCHES) return;
+    this.#batches++;
+    this.#novelty = 0;
+    for (const { walk, share } of this.#walks) {
+      for (const table of this.tables) table.budget = (share * BATCH_FACTS) / this.tables.length;
+      walk.extend(share * BATCH_STEPS);
     }
   }
 
@@ -119,13 +124,23 @@ export class Samples {
     const changed = isGlobal ? undefined : world.hosts[host];
     if (hasChanged || isGlobal)
       for (const packet of [undefined, ...packets]) read(packet, undefined, changed);
-    for (const second of fresh) {
-      read(second);
-      for (const first of packets.slice(0, packets.lastIndexOf(second) + (channels ? 0 : 1))) {
-        read(first, second);
-        if (!(channels?.isInOrder && first.src === second.src && first.dst === second.dst))
-          read(second, first);
-      }
+    const readPair = (earlier: number, later: number, host?: WorldHost): void => {
+      const first = packets[earlier] as AnyPacket;
+      const second = packets[later] as AnyPacket;
+      if (earlier === later && channels) return;
+      read(first, second, host);
+      if (!(channels?.isInOrder && first.src === second.src && first.dst === second.dst))
+        read(second, first, host);
+    };
+    for (const packet of fresh) {
+      const later = packets.lastIndexOf(packet);
+      read(packet);
+      for (let earlier = 0; earlier <= later; earlier++) readPair(earlier, later);
+    }
+    for (let count = 0; this.isWide && hasChanged && count < Math.min(OLD_PAIRS, packets.length); count++) {
+      const a = this.#random.below(packets.length);
+      const b = this.#random.below(packets.length);
+      readPair(Math.min(a, b), Math.max(a, b), changed);
     }
     this.#novelty += Math.min(1, novelty);
     return novelty;

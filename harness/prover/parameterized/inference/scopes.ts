@@ -30,8 +30,8 @@ export interface HostVariable {
   readonly kind: 'host';
   readonly name: string;
   readonly role: Role;
-  /** The expression of its name, if it is the sender or the receiver of the packet. */
-  readonly end?: 'src' | 'dst';
+  /** The expression of its name, if it is the sender or the receiver of a packet. */
+  readonly end?: 'src' | 'dst' | 'otherDst';
   /** True if facts are only about its name and its index. */
   readonly isStateless?: boolean;
 }
@@ -67,6 +67,9 @@ const NATURAL: Type = { kind: 'natural' };
 const asKeys = (operands: readonly Operand[]): readonly Operand[] =>
   operands.map((each) => ({ ...each, isKey: true }));
 
+const pairs = (firsts: readonly Variable[], seconds: readonly Variable[]) =>
+  firsts.flatMap((first) => seconds.map((second) => [first, second]));
+
 export const listSource = ({ name }: Role): string =>
   name === undefined
     ? 'hosts'
@@ -98,7 +101,7 @@ class Scopes {
     const types = [...this.#system.network.keys()];
     const { channels, compiled } = this.#system;
     const hasPairs = channels === undefined || compiled.collects.length === 0;
-    const pairs = types.flatMap((first, index) =>
+    const typePairs = types.flatMap((first, index) =>
       (channels?.isInOrder ? types : types.slice(index)).map((second) => [first, second]),
     );
     return [
@@ -106,7 +109,7 @@ class Scopes {
       ...types.flatMap((type) =>
         this.#ofPacket(type).flatMap((variables) => this.#scopes([type], variables)),
       ),
-      ...(hasPairs ? pairs : []).flatMap((pair) => this.#scopes(pair, [])),
+      ...(hasPairs ? typePairs : []).flatMap((pair) => this.#ofPair(pair).flatMap((variables) => this.#scopes(pair, variables))),
     ].filter(({ atoms }) => atoms.length <= MAX_ATOMS);
   }
 
@@ -167,19 +170,33 @@ class Scopes {
     ];
   }
 
+  /** The hosts that may be at one end of the first or second packet. */
+  #ends(type: string, name: string, end: NonNullable<HostVariable['end']>): readonly HostVariable[] {
+    const operands = this.#packetOperands(type, end === 'otherDst' ? 1 : 0);
+    const names = operands.find(({ text }) => text === end)?.type;
+    return this.#hosts(name, { end }).filter(
+      ({ role }) => !(names && isNameType(names)) || names.roles.includes(role.index),
+    );
+  }
+
+  /** The state of a receiver often decides whether an old packet still counts. */
+  #ofPair([first = '', second = '']: readonly string[]): readonly (readonly Variable[])[] {
+    if (!this.#isWide) return [[]];
+    const receivers = this.#ends(first, 'receiver', 'dst');
+    const others = this.#ends(second, 'otherReceiver', 'otherDst');
+    const isSymmetric = first === second && !this.#system.channels?.isInOrder;
+    return [
+      [],
+      ...[...receivers, ...(isSymmetric ? [] : others)].map((each) => [each]),
+      ...(first === second ? pairs(receivers, others) : []),
+    ];
+  }
+
   #ofPacket(type: string): readonly (readonly Variable[])[] {
     const operands = this.#packetOperands(type, 0);
-    const ends = (name: string, end: 'src' | 'dst') => {
-      const names = operands.find(({ text }) => text === end)?.type;
-      return this.#hosts(name, { end }).filter(
-        ({ role }) => !(names && isNameType(names)) || names.roles.includes(role.index),
-      );
-    };
-    const senders = ends('sender', 'src');
-    const receivers = ends('receiver', 'dst');
+    const senders = this.#ends(type, 'sender', 'src');
+    const receivers = this.#ends(type, 'receiver', 'dst');
     const hosts = this.#hosts('host');
-    const pairs = (firsts: readonly Variable[], seconds: readonly Variable[]) =>
-      firsts.flatMap((first) => seconds.map((second) => [first, second]));
     const entries = this.#entries('entry', operands);
     const onRing = pairs(hosts, this.#hosts('other')).flatMap((two) =>
       receivers.map((receiver) => [{ ...receiver, isStateless: true }, ...two]),
@@ -188,6 +205,7 @@ class Scopes {
       pairs([host], this.#entries('entry', this.#operandsOf(host, 1)));
     const wide = [
       ...pairs([...senders, ...receivers], hosts),
+      ...pairs(hosts, this.#hosts('other')),
       ...[...senders, ...receivers].flatMap(withEntries),
     ];
     return [

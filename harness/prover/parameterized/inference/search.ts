@@ -5,6 +5,8 @@
  * excludes it. Each such *lemma* that the proof uses becomes a goal of every step, or is derived. If no candidate excludes a
  * lemma's counterexample, the lemma is dropped, as in Houdini, and the goals that have used it are open again.
  *
+ * If that fails, it starts again with a wider choice of candidates, and at last with facts about any fields.
+ *
  * Nothing in this folder is trusted: the lemmas are proved afterwards. All limits are counts, so the result is reproducible.
  */
 import { cached } from '../../smt/terms.ts';
@@ -54,9 +56,7 @@ interface Plan {
 
 /** One fact, three and an equation of names, and four. */
 const MAX_WEIGHTS = { unit: 1.3, narrow: 3.95, wide: 4.7 };
-/** Each dropped lemma shows that samples may be missing, and adds a batch. */
-const FIRST_BATCHES = 10;
-/** Of each of the two searches: see `abduction.ts`. */
+/** Of each search: see `abduction.ts`. */
 const MAX_COST = 400_000;
 
 class Search {
@@ -73,11 +73,11 @@ class Search {
   /** What else a claim has used, if one of its lemmas was dropped. */
   readonly #remains = new Map<object, readonly Invariant[]>();
 
-  constructor(prover: Prover, samples: Samples, options: SearchOptions) {
+  constructor(prover: Prover, samples: Samples, isLax: boolean, options: SearchOptions) {
     const { obligations, invariants, system } = prover.hypothesis;
     this.#prover = prover;
     this.#samples = samples;
-    this.#candidates = new Candidates(samples.tables, system.channels, samples.isWide);
+    this.#candidates = new Candidates(samples.tables, system.channels, isLax);
     this.#abduction = new Abduction(prover, this.#candidates, MAX_COST * (options.effort ?? 1));
     this.#options = options;
     this.#roots = obligations.flatMap((obligation) =>
@@ -116,9 +116,17 @@ class Search {
         return { ...root, reason: 'The search for invariants has reached its limit.' };
       }
       if (task.lemma === undefined) return { ...task, reason: 'No inferred invariant helps.' };
-      const { step } = task.obligation;
-      this.#candidates.refute(task.lemma, failure.counterexample?.read(step.after, step.network));
-      this.#samples.extend(1);
+      const { step, hypothesis } = task.obligation;
+      const { counterexample } = failure;
+      this.#candidates.refute(
+        task.lemma,
+        counterexample && {
+          before: counterexample.read(hypothesis.state, hypothesis.network),
+          after: counterexample.read(step.after, step.network),
+        },
+      );
+      // A dropped lemma suggests that samples are missing.
+      this.#samples.extend();
       const falsified = lemmas.filter((each) => this.#samples.violates(each));
       for (const lemma of new Set([task.lemma, ...falsified])) {
         this.#drop(lemma);
@@ -182,15 +190,13 @@ class Search {
   }
 
   #plansOf(task: SearchTask, maxWeight: number): readonly Plan[] {
-    const { derivable, lemma, obligation } = task;
+    const { derivable, lemma } = task;
     const plan = (claim: Claim, stage: Stage): Plan => ({ claim, stage, maxWeight });
-    const deep = lemma ? [] : [plan(task, DEEP)];
-    if (!(obligation.transition && this.#prover.provenance)) return [plan(task, SHALLOW), ...deep];
     return [
       plan(task, SHALLOW),
       ...(derivable ? [plan({ derived: derivable }, WITH_PAST)] : []),
       plan(task, WITH_PAST),
-      ...deep,
+      ...(lemma ? [] : [plan(task, DEEP)]),
     ];
   }
 
@@ -250,21 +256,19 @@ export async function inferInvariants(
   options: SearchOptions,
 ): Promise<readonly Lemma[] | DeadEnd> {
   if ((await discharge(prover, [], 'usual')) === undefined) return [];
-  const searchWith = async (isWide: boolean): Promise<readonly Lemma[] | DeadEnd> => {
+  const sample = (isWide: boolean): Samples => {
     options.onProgress?.('sampling behaviours');
-    const samples = new Samples(
-      prover.hypothesis,
-      runs,
-      options.hosts ? undefined : settings,
-      isWide,
-    );
-    samples.extend(FIRST_BATCHES);
-    const search = new Search(prover, samples, options);
-    const deadEnd = await search.run();
-    if (deadEnd) return deadEnd;
-    if (options.isSmall) await search.shrink();
-    return search.lemmas;
+    return new Samples(prover.hypothesis, runs, options.hosts ? undefined : settings, isWide);
   };
-  const narrow = await searchWith(false);
-  return 'goal' in narrow ? searchWith(true) : narrow;
+  const searchWith = async (samples: Samples, isLax: boolean) => {
+    const search = new Search(prover, samples, isLax, options);
+    const deadEnd = await search.run();
+    if (options.isSmall && !deadEnd) await search.shrink();
+    return deadEnd ?? search.lemmas;
+  };
+  const narrow = await searchWith(sample(false), false);
+  if (!('goal' in narrow)) return narrow;
+  const samples = sample(true);
+  const wide = await searchWith(samples, false);
+  return 'goal' in wide ? searchWith(samples, true) : wide;
 }

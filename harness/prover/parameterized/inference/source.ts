@@ -54,42 +54,57 @@ function sourceOf({ types, variables }: Scope, texts: readonly string[]): string
   return `(${parameters.join(', ')}) => ${body}`;
 }
 
-/** Such as "if two `vote` messages …". Negative facts become its premises. */
-function nameOf(scope: Scope, literals: readonly Literal[]): string {
+/** Lower for a fact that reads well as a premise when it is negated. The last fact of a clause is its claim. */
+function rankOf(text: string): number {
+  if (/^!| !== /.test(text)) return 0;
+  if (/ === (?:\d|'|undefined|null)/.test(text)) return 1;
+  return / === /.test(text) ? 3 : 2;
+}
+
+/** What a name calls the packets of a scope. */
+function packetNames([first, second]: Scope['types']): readonly (string | undefined)[] {
+  return first === second ? [first, `other ${first}`] : [first, second];
+}
+
+/** Such as "if accept.ballot >= decide.ballot, then accept.value is decide.value". */
+function nameOf(scope: Scope, sorted: readonly Literal[]): string {
   const { types, variables } = scope;
-  const isPremise = (literal: Literal): boolean => /^!| !== /.test(textOf(scope, literal));
-  const sorted = literals.toSorted((a, b) => Number(isPremise(b)) - Number(isPremise(a)));
-  const cut = Math.min(sorted.filter(isPremise).length, sorted.length - 1);
-  const premises = sorted.slice(0, cut).map((literal) => textOf(scope, literal ^ 1));
-  const claim = sorted
-    .slice(cut)
-    .map((literal) => textOf(scope, literal))
-    .join(' or ');
-  const sentence = premises.length > 0 ? `if ${premises.join(' and ')}, then ${claim}` : claim;
   const messages = types[0] === types[1] ? `two ${types[0]} messages` : types.join(' and ');
-  if (literals.length === 0)
+  const last = sorted.at(-1);
+  if (last === undefined)
     return types.length > 1 ? `${messages} are never in flight together` : `no ${types[0]} is sent`;
+  const premises = sorted.slice(0, -1).map((literal) => textOf(scope, literal ^ 1));
+  const claim = textOf(scope, last);
+  const sentence = premises.length > 0 ? `if ${premises.join(' and ')}, then ${claim}` : claim;
   const entries = variables.flatMap((each) =>
     each.kind === 'entry' ? `${each.name} of ${each.collection.text}` : [],
   );
   const roles = variables.flatMap((each) =>
     each.kind === 'host' && each.role.name ? `${each.role.name} as ${each.name}` : [],
   );
-  const topics = [...(types.length > 0 ? [messages] : []), ...roles, ...entries];
+  const packets = PACKETS.slice(0, types.length);
+  const namesAll = packets.every((names) => Object.values(names).some((name) => mentions(sentence, name)));
+  const topics = [...(namesAll ? [] : [messages]), ...roles, ...entries];
+  const phrases = new Map(
+    packets.flatMap(({ src, dst, msg }, index): readonly [string, string][] => {
+      const name = packetNames(types)[index] as string;
+      return [[msg, name], [src, `${name}.src`], [dst, `${name}.dst`]];
+    }),
+  );
   return `${topics.length > 0 ? `${topics.join(', ')}: ` : ''}${sentence}`
+    .replace(/(?<![\w.'])\w+/g, (word) => phrases.get(word) ?? word)
     .replaceAll('.state.', '.')
     .replace(/\.name\b/g, '')
     .replaceAll(' === ', ' is ')
     .replaceAll(' !== ', ' is not ')
+    .replaceAll("''", 'empty')
     .replaceAll("'", '');
 }
 
 export function lemmaOf(scope: Scope, literals: readonly Literal[]): Lemma {
   const { types } = scope;
-  const isPremise = (text: string): number => Number(/^!| !== /.test(text));
-  const texts = literals
-    .map((each) => textOf(scope, each))
-    .sort((a, b) => isPremise(b) - isPremise(a));
+  const sorted = literals.toSorted((a, b) => rankOf(textOf(scope, a)) - rankOf(textOf(scope, b)));
+  const texts = sorted.map((each) => textOf(scope, each));
   const source = sourceOf(scope, texts);
   const table = TABLES[types.length] as string;
   return {
@@ -97,10 +112,11 @@ export function lemmaOf(scope: Scope, literals: readonly Literal[]): Lemma {
     literals,
     table,
     source,
-    name: nameOf(scope, literals),
+    name: nameOf(scope, sorted),
     holds: compile(source),
     packets: types.length,
     types,
   };
 }
+
 export const isLemma = (invariant: Invariant): invariant is Lemma => 'literals' in invariant;

@@ -41,12 +41,18 @@ function fieldsBeyondIndices(runs: readonly Run[]): ReadonlySet<string> {
   return fields;
 }
 
-/** The words that handlers choose, and that the code has only in lists. */
+const fieldNamesIn = (value: unknown): readonly string[] =>
+  typeof value === 'object' && value !== null
+    ? Object.entries(value).flatMap(([name, field]) => [name, ...fieldNamesIn(field)])
+    : [];
+
+/** The words that handlers choose, that name no field, and that the code has only in lists. */
 function interchangeableWords(runs: readonly Run[], code: string): ReadonlySet<string> {
   const chosen = runs.flatMap(({ samples }) => samples.flatMap(({ step }) => step.chose));
   const unlisted = code.replace(/\[(?:\s*(?:'[^']*'|"[^"]*")\s*,?){2,}\s*\]/g, '');
+  const fields = new Set(runs.flatMap(({ samples }) => fieldNamesIn(samples[0]?.state.hosts)));
   const isMentioned = (word: string): boolean =>
-    unlisted.includes(`'${word}'`) || unlisted.includes(`"${word}"`);
+    fields.has(word) || unlisted.includes(`'${word}'`) || unlisted.includes(`"${word}"`);
   return new Set(
     chosen.filter((each) => typeof each === 'string').filter((each) => !isMentioned(each)),
   );
