@@ -15,7 +15,7 @@ interface Proof {
   readonly used: readonly Invariant[];
 }
 
-interface Lemmas extends Pick<Wishes, 'known' | 'allows' | 'maxWeight' | 'minDepth'> {
+interface Lemmas extends Pick<Wishes, 'known' | 'allows' | 'maxWeight' | 'isDerivation'> {
   /** What is assumed from the start. */
   readonly assumed: readonly Invariant[];
 }

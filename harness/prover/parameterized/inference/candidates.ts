@@ -30,8 +30,8 @@ interface Suspect {
 export interface Wishes {
   /** Instances may have this many origins. */
   readonly depth: number;
-  /** Those of a new clause with several facts must have this many. */
-  readonly minDepth: number;
+  /** If true, a new clause with several facts must be about packets of the past. Others would only restate the goal. */
+  readonly isDerivation: boolean;
   /** The greatest weight of a new clause. */
   readonly maxWeight: number;
   /** The lemmas that the goal assumes already, and those that other goals do. */
@@ -155,7 +155,8 @@ export class Candidates {
     this.#refuted.add(lemma);
     if (step === undefined) return;
     for (const table of this.#tables) {
-      const suspectsIn = (example: Example) => this.#suspectsIn(table, example, Number.POSITIVE_INFINITY);
+      const suspectsIn = (example: Example) =>
+        this.#suspectsIn(table, example, Number.POSITIVE_INFINITY);
       const old = new Set(suspectsIn(step.before).map(({ row }) => hashOf(row)));
       const fresh = suspectsIn(step.after).filter(({ row }) => !old.has(hashOf(row)));
       cached(this.#successors, table, () => []).push(...fresh);
@@ -163,14 +164,15 @@ export class Candidates {
   }
 
   #clausesAgainst(suspect: Suspect, length: number, maxCost: number, wishes: Wishes) {
-    const { maxWeight, minDepth } = wishes;
+    const { maxWeight, isDerivation } = wishes;
     const { table, row, depth, relevant } = suspect;
     const { scope } = table;
     const base = costOfScope(scope) + depth * COSTS.origin;
     // Two facts may be about names, and weigh little.
     const leastWeight = Math.max(WEIGHTS.names[0] * length, length - 2 * (1 - WEIGHTS.names[0]));
     if (base + leastWeight >= maxCost || leastWeight > maxWeight) return [];
-    if (length > 1 && (scope.hasOnlyUnits || depth < minDepth)) return [];
+    const isOfPast = depth > 0 && scope.variables.every(({ kind }) => kind === 'entry');
+    if (length > 1 && (scope.hasOnlyUnits || (isDerivation && !isOfPast))) return [];
     const isFree = length === 1 || (this.#isLax && length < MAX_LITERALS);
     const mask = isFree ? maskOf(scope, () => true) : relevant;
     const successors = this.#successors.get(table) ?? [];

@@ -137,7 +137,11 @@ export class Samples {
       read(packet);
       for (let earlier = 0; earlier <= later; earlier++) readPair(earlier, later);
     }
-    for (let count = 0; this.isWide && hasChanged && count < Math.min(OLD_PAIRS, packets.length); count++) {
+    for (
+      let count = 0;
+      this.isWide && hasChanged && count < Math.min(OLD_PAIRS, packets.length);
+      count++
+    ) {
       const a = this.#random.below(packets.length);
       const b = this.#random.below(packets.length);
       readPair(Math.min(a, b), Math.max(a, b), changed);

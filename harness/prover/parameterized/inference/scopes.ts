@@ -109,7 +109,9 @@ class Scopes {
       ...types.flatMap((type) =>
         this.#ofPacket(type).flatMap((variables) => this.#scopes([type], variables)),
       ),
-      ...(hasPairs ? typePairs : []).flatMap((pair) => this.#ofPair(pair).flatMap((variables) => this.#scopes(pair, variables))),
+      ...(hasPairs ? typePairs : []).flatMap((pair) =>
+        this.#ofPair(pair).flatMap((variables) => this.#scopes(pair, variables)),
+      ),
     ].filter(({ atoms }) => atoms.length <= MAX_ATOMS);
   }
 
@@ -171,7 +173,11 @@ class Scopes {
   }
 
   /** The hosts that may be at one end of the first or second packet. */
-  #ends(type: string, name: string, end: NonNullable<HostVariable['end']>): readonly HostVariable[] {
+  #ends(
+    type: string,
+    name: string,
+    end: NonNullable<HostVariable['end']>,
+  ): readonly HostVariable[] {
     const operands = this.#packetOperands(type, end === 'otherDst' ? 1 : 0);
     const names = operands.find(({ text }) => text === end)?.type;
     return this.#hosts(name, { end }).filter(

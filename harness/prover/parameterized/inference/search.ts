@@ -56,6 +56,8 @@ interface Plan {
 
 /** One fact, three and an equation of names, and four. */
 const MAX_WEIGHTS = { unit: 1.3, narrow: 3.95, wide: 4.7 };
+/** A narrow search that drops many lemmas usually lacks a kind of candidate. */
+const MAX_DROPS = { narrow: 12, wide: 60 };
 /** Of each search: see `abduction.ts`. */
 const MAX_COST = 400_000;
 
@@ -100,7 +102,9 @@ class Search {
   }
 
   async run(): Promise<DeadEnd | undefined> {
-    const maxWeight = MAX_WEIGHTS[this.#samples.isWide ? 'wide' : 'narrow'];
+    const width = this.#samples.isWide ? 'wide' : 'narrow';
+    const maxWeight = MAX_WEIGHTS[width];
+    const maxDrops = MAX_DROPS[width] * (this.#options.effort ?? 1);
     for (let dropped = 0; ;) {
       const { lemmas } = this;
       this.#options.onProgress?.(
@@ -111,7 +115,7 @@ class Search {
       if (task === undefined) return undefined;
       const failure = await this.#settle(task, lemmas, this.#plansOf(task, maxWeight));
       if (failure === undefined) continue;
-      if (this.#abduction.isExhausted) {
+      if (this.#abduction.isExhausted || (task.lemma && dropped >= maxDrops)) {
         const root = this.#roots.find((each) => this.#usesOf(each)?.length !== 0) ?? task;
         return { ...root, reason: 'The search for invariants has reached its limit.' };
       }
@@ -221,8 +225,7 @@ class Search {
         known,
         allows,
         maxWeight,
-        // A clause about the goal's own hosts and packets would only restate the invariant that is to be derived.
-        minDepth: derived ? 1 : 0,
+        isDerivation: derived !== undefined,
       });
       if ('used' in result) {
         if (derived) this.#derivations.set(derived, result.used);

@@ -83,12 +83,18 @@ function nameOf(scope: Scope, sorted: readonly Literal[]): string {
     each.kind === 'host' && each.role.name ? `${each.role.name} as ${each.name}` : [],
   );
   const packets = PACKETS.slice(0, types.length);
-  const namesAll = packets.every((names) => Object.values(names).some((name) => mentions(sentence, name)));
+  const namesAll = packets.every((names) =>
+    Object.values(names).some((name) => mentions(sentence, name)),
+  );
   const topics = [...(namesAll ? [] : [messages]), ...roles, ...entries];
   const phrases = new Map(
     packets.flatMap(({ src, dst, msg }, index): readonly [string, string][] => {
       const name = packetNames(types)[index] as string;
-      return [[msg, name], [src, `${name}.src`], [dst, `${name}.dst`]];
+      return [
+        [msg, name],
+        [src, `${name}.src`],
+        [dst, `${name}.dst`],
+      ];
     }),
   );
   return `${topics.length > 0 ? `${topics.join(', ')}: ` : ''}${sentence}`
