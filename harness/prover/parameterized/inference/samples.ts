@@ -41,7 +41,7 @@ const MAX_BATCHES = 30;
 const OLD_PAIRS = 8;
 const SMALL_TABLE = 100;
 /** The first sampling ends with a batch that has less novelty. */
-const SATURATED = 1;
+const SATURATED = 5;
 
 export class Samples {
   readonly tables: readonly Table[];

@@ -258,7 +258,9 @@ export async function inferInvariants(
   settings: Settings,
   options: SearchOptions,
 ): Promise<readonly Lemma[] | DeadEnd> {
-  if ((await discharge(prover, [], 'usual')) === undefined) return [];
+  // Invariants about packets are rarely guarantees. So a description with some may need no more, and no samples.
+  const hasHints = prover.hypothesis.invariants.some(({ packets }) => packets > 0);
+  if ((await discharge(prover, [], hasHints ? 'usual' : 'brief')) === undefined) return [];
   const sample = (isWide: boolean): Samples => {
     options.onProgress?.('sampling behaviours');
     return new Samples(prover.hypothesis, runs, options.hosts ? undefined : settings, isWide);
