@@ -92,7 +92,8 @@ interface Packet extends Item {
 function formPair({ channels }: ParameterizedSystem, first: Packet, second: Packet): Bool {
   if (channels === undefined) return true;
   const areOrdered = channels.isInOrder && shareChannel(first, second);
-  const [a, b] = [first.variables[0], second.variables[0]] as [Term, Term];
+  const a = first.variables[0] as Term;
+  const b = second.variables[0] as Term;
   if (first.position < 0 && second.position < 0) {
     const areDistinct = typeOfPacket(first) !== typeOfPacket(second) || not(eq(a, b));
     return and(areDistinct, implies(areOrdered, le(a, b)));

@@ -108,7 +108,8 @@ export function intersectionAxiom(
   witness: Term,
   named: readonly Expression[],
 ): Bool {
-  const [isInA, isInB] = [a.has(witness), b.has(witness)];
+  const isInA = a.has(witness);
+  const isInB = b.has(witness);
   const isOutside = and(or(isInA, isInB), not(universe.has(witness)));
   return implies(
     lt(universe.rest, add(a.rest, b.rest)),
@@ -141,7 +142,8 @@ export function remainderAxiom(remainder: Term): Bool {
 
 /** Dividends that differ by the divisor have one remainder. */
 export function periodAxiom(a: Term, b: Term): Bool {
-  const [[x, divisor], [y, other]] = [a.args, b.args] as [[Int, Int], [Int, Int]];
+  const [x, divisor] = a.args as [Int, Int];
+  const [y, other] = b.args as [Int, Int];
   const areAdjacent = or(eq(x, add(y, divisor)), eq(y, add(x, divisor)));
   return implies(and(eq(divisor, other), areAdjacent), eq(a, b));
 }
