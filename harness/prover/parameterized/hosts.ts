@@ -44,18 +44,26 @@ import {
   RecordValue,
   type Value,
 } from '../symbolic/values.ts';
+import { type Type } from '../symbolic/types.ts';
 
 export type Settings = Readonly<Record<string, SettingValue>>;
 
 /** The numbers of hosts that a proof covers, counting all roles. */
 export type Extent = { readonly least: number } | { readonly exactly: number };
 
+/**
+ * Up to this fixed number, lists of hosts and collections of names have an item for each host, as in `../proof`. That allows
+ * sums and other loops.
+ */
+const MAX_UNROLLED_HOSTS = 7;
+
 export interface Role {
   readonly index: number;
   /** `undefined` in a system without roles. */
   readonly name: string | undefined;
   readonly program: HostProgram;
-  readonly isFlexible: boolean;
+  /** Whether one item stands for all of its hosts. */
+  readonly isQuantified: boolean;
   readonly firstId: number;
   readonly count: Int;
   /** The index of its first host in `hosts`. */
@@ -83,7 +91,11 @@ export class Hosts {
     const flexible = 'least' in extent ? apply(count) : least;
     sizes.add(count);
     this.#fixed = fixed;
-    this.roles = rolesOf(system, flexible);
+    this.roles = rolesOf(
+      system,
+      flexible,
+      'exactly' in extent && extent.exactly <= MAX_UNROLLED_HOSTS,
+    );
     this.total = add(flexible, fixed);
     // No name is empty.
     this.axiom = and(le(0, subtract(flexible, least)), not(this.has(codeOf(''))));
@@ -106,8 +118,15 @@ export class Hosts {
 
   /** Makes the interpreter treat the hosts as unbounded, until `resetInterpreter`. */
   activate(): this {
+    const namesOf = (type: Type): readonly Term[] | undefined => {
+      if (type.kind !== 'string' || type.words?.length !== 0) return undefined;
+      if (this.roles.some(({ isQuantified }) => isQuantified)) return undefined;
+      return this.roles
+        .filter(({ index }) => type.roles?.includes(index))
+        .flatMap((role) => listOf(role, stringAt).map(({ value }) => value as Term));
+    };
     mode.hasUnboundedHosts = true;
-    hostHooks.current = { isHost: this.isHost, equalLists };
+    hostHooks.current = { isHost: this.isHost, namesOf, equalLists };
     return this;
   }
 
@@ -164,7 +183,7 @@ export class Hosts {
   }
 }
 
-function rolesOf(system: CompiledSystem, flexibleCount: Int): readonly Role[] {
+function rolesOf(system: CompiledSystem, flexibleCount: Int, isUnrolled: boolean): readonly Role[] {
   const { counts, roles } = system;
   const flexible = counts && flexibleRole(counts);
   let start: Int = 0;
@@ -177,7 +196,7 @@ function rolesOf(system: CompiledSystem, flexibleCount: Int): readonly Role[] {
       index,
       name,
       program,
-      isFlexible,
+      isQuantified: isFlexible && !isUnrolled,
       firstId: isFlexible ? 0 : nextId,
       count,
       start,
@@ -201,8 +220,8 @@ export const isNameOf = (name: Value, roles: readonly Role[]): Bool =>
 
 /** An element for each host of a role. */
 export function listOf(role: Role, elementOf: (id: Int) => Value): Items {
-  const { isFlexible, firstId, count } = role;
-  if (!isFlexible)
+  const { isQuantified, firstId, count } = role;
+  if (!isQuantified)
     return Array.from({ length: count as number }, (_, index) =>
       itemOf(elementOf(firstId + index)),
     );

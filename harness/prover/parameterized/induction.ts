@@ -48,6 +48,7 @@ import { ParameterizedSystem } from './system.ts';
 import { establishTypes } from './typeProof.ts';
 import { guessTypes, showType } from './types.ts';
 import { validate } from './validation.ts';
+import { findReachedUnsupported } from './realInputs.ts';
 
 export interface ParameterizedOptions extends Pick<ProofOptions, 'solver' | 'effort' | 'captured'> {
   /** Default: any number. */
@@ -244,6 +245,8 @@ async function prove(
   const { hypothesis } = prover;
   const conditions = conditionsOf(hypothesis);
   fieldReads.current = undefined;
+  const reached = findReachedUnsupported(hypothesis, runs);
+  if (reached) return outsideSubset(reached.what, reached.hint, reached.locate());
   const lemmas = options.inference
     ? await inferInvariants(prover, runs, settings, {
         ...options,

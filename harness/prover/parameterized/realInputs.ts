@@ -7,7 +7,7 @@ import type { Sample } from '../proof/samples.ts';
 import { NAMES } from '../smt/erasure.ts';
 import type { Model } from '../smt/model.ts';
 import type { Constant } from '../smt/terms.ts';
-import { reject } from '../symbolic/context.ts';
+import { reject, type Failure } from '../symbolic/context.ts';
 import { modelOf } from '../symbolic/inputs.ts';
 import { TIE, type TieBreak } from '../symbolic/ties.ts';
 import {
@@ -21,6 +21,7 @@ import type { Hypothesis, Obligation } from './obligations.ts';
 import { type Provenance, pastStatesOf } from './provenance.ts';
 import type { Run } from './samples.ts';
 import { INPUTS, type StepScope } from './system.ts';
+import { mayCount } from '../symbolic/captures.ts';
 
 type Inputs = Map<string, unknown>;
 type Choices = Pick<RealStep, 'picks' | 'chose' | 'used'>;
@@ -201,3 +202,31 @@ export const obligationOf = (
       && each.type === type
       && each.isExternal === isExternal,
   );
+
+/** For each transition and number of hosts. */
+const EXAMINED_STEPS = 5;
+
+/** Code outside the subset that runs in a real step. No invariant can rule it out. */
+export function findReachedUnsupported(
+  hypothesis: Hypothesis,
+  runs: readonly Run[],
+): Failure | undefined {
+  for (const run of runs) {
+    const isDense = mayCount(run.subject.code);
+    const steps = run.samples.filter(({ step }) => !step.hasThrown);
+    for (const [obligation, own] of Map.groupBy(steps, (each) =>
+      obligationOf(hypothesis, run, each),
+    )) {
+      const failures = new Set(obligation?.goals.flatMap((goal) => goal.failures));
+      const unsupported = [...failures].filter(({ kind }) => kind === 'unsupported');
+      if (obligation === undefined || unsupported.length === 0) continue;
+      for (const sample of own.slice(-EXAMINED_STEPS)) {
+        const inputs = new RealInputs(hypothesis, run, sample.state, isDense);
+        const model = inputs.addStep(obligation, sample).model(sample.step);
+        const reached = unsupported.find(({ condition }) => model.holds(condition));
+        if (reached) return reached;
+      }
+    }
+  }
+  return undefined;
+}

@@ -7,9 +7,16 @@
 import type { SystemTypes } from '../proof/samples.ts';
 import { and, type Bool, implies, or } from '../smt/terms.ts';
 import { usesJson } from '../symbolic/captures.ts';
-import { isPlainName } from '../symbolic/dictionaries.ts';
 import { all, elementAt, hasLength, samePrimitive } from '../symbolic/items.ts';
-import { constant, formatType, hasType, inferType, type Type, union } from '../symbolic/types.ts';
+import {
+  constant,
+  formatType,
+  hasType,
+  inferType,
+  type Type,
+  union,
+  type StringType,
+} from '../symbolic/types.ts';
 import {
   alternativesOf,
   Collection,
@@ -25,18 +32,12 @@ import { isNameOf, type Role } from './hosts.ts';
 import type { Run } from './samples.ts';
 
 /** The name of a host of these roles, or one of the words. */
-export interface NameType {
-  readonly kind: 'string';
-  readonly roles: readonly number[];
-  readonly words: readonly string[];
-  readonly isPlain: boolean;
-}
+export type NameType = Required<StringType>;
 
 const nameType = (roles: Iterable<number>, words: readonly string[]): NameType => ({
   kind: 'string',
   roles: [...roles],
   words,
-  isPlain: words.every(isPlainName),
 });
 
 export const isNameType = (type: Type): type is NameType => 'roles' in type;

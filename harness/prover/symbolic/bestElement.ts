@@ -24,8 +24,10 @@ import {
   substitution,
   type Term,
   type Unknown,
+  apply,
+  isTerm,
 } from '../smt/terms.ts';
-import { context, inRegion, relaxFailures, type Unsupported } from './context.ts';
+import { context, inRegion, relaxFailures, type Unsupported, checkpoint } from './context.ts';
 import { stored, under, unsupported } from './control.ts';
 import { equalValues, isIdentical } from './items.ts';
 import { assign, type Cell, type Iteration, read, write } from './loopBody.ts';
@@ -41,13 +43,19 @@ import {
   type Value,
 } from './values.ts';
 
-/** Throws `rejection` if the loop is of another kind. */
-export function keepBest(item: Item, iteration: Iteration, rejection: Unsupported): void {
+/** Two iterations, for arbitrary elements `x` and `y`. */
+interface Trial {
+  readonly x: Item;
+  readonly y: Item;
+  readonly cells: readonly Cell[];
+  /** The values of the cells after `x`, and after both. */
+  readonly first: readonly Value[];
+  readonly second: readonly Value[];
+}
+
+function runTwice(item: Item, iteration: Iteration, rejection: Unsupported): Trial {
   const x = renamed(item);
   const y = renamed(item);
-  const [a, other] = x.variables as [Term, Term?];
-  const [b] = y.variables as [Term];
-  if (other) throw rejection;
   const initial = new Map<Cell, Value>();
   const observer = {
     willChange(cell: Cell): void {
@@ -70,7 +78,7 @@ export function keepBest(item: Item, iteration: Iteration, rejection: Unsupporte
   try {
     first = run(x);
     inRegion(
-      [a],
+      x.variables,
       false,
       () =>
         under(x.guard, () => {
@@ -83,15 +91,49 @@ export function keepBest(item: Item, iteration: Iteration, rejection: Unsupporte
     for (const [cell, value] of initial) write(cell, value);
   }
   relaxFailures(start, 'mayThrow');
-  const ofX = tuple(...first);
-  const afterY = tuple(...second);
   if (first.length !== second.length) throw rejection;
+  return { x, y, cells: [...initial.keys()], first, second };
+}
+
+/** The key of `y`. If the second iteration changes nothing, all keys are equal. */
+function keyIn({ x, y, first, second }: Trial): Int | undefined {
   const guards = conjuncts(and(x.guard, y.guard));
   const ifPresent = rewriting((term) => {
     if (guards.includes(term)) return true;
     return term.sort === 'boolean' && guards.includes(not(term)) ? false : undefined;
   });
-  const keyOfY = guessKey(substitute(ofX, ifPresent), substitute(afterY, ifPresent), a, b);
+  const before = substitute(tuple(...first), ifPresent);
+  const after = substitute(tuple(...second), ifPresent);
+  return isIdentical(before, after)
+    ? 0
+    : guessKey(before, after, x.variables[0] as Term, y.variables[0] as Term);
+}
+
+const WRAPPER: Unknown = { name: 'wrapper', sort: 'number' };
+
+/** A comparison of choices among constants leaves no `<=` in a formula. So this guess wraps them in an unknown. */
+function keyOfWrapped(item: Item, iteration: Iteration, rejection: Unsupported, element: Item) {
+  const value = substitute(item.value, (x) =>
+    isTerm(x) && x.sort === 'number' && x.cases ? (apply(WRAPPER, [x]) as typeof x) : x,
+  );
+  const undo = checkpoint();
+  const trial = runTwice({ ...item, value }, iteration, rejection);
+  undo();
+  const key = keyIn(trial);
+  const unwrap = rewriting(({ unknown, args }) => (unknown === WRAPPER ? args[0] : undefined));
+  return key && substitution(trial.y.variables, element.variables)(unwrap(key));
+}
+
+/** Throws `rejection` if the loop is of another kind. */
+export function keepBest(item: Item, iteration: Iteration, rejection: Unsupported): void {
+  if (item.variables.length > 1) throw rejection;
+  const trial = runTwice(item, iteration, rejection);
+  const { x, y, cells, first, second } = trial;
+  const [a] = x.variables as [Term];
+  const [b] = y.variables as [Term];
+  const ofX = tuple(...first);
+  const afterY = tuple(...second);
+  const keyOfY = keyIn(trial) ?? keyOfWrapped(item, iteration, rejection, y);
   if (keyOfY === undefined) throw rejection;
   const keyOfX = substitution([b], [a])(keyOfY);
   const stays = equalValues(afterY, ofX);
@@ -103,8 +145,7 @@ export function keepBest(item: Item, iteration: Iteration, rejection: Unsupporte
     exists([a, b], and(x.guard, y.guard, not(isConfirmed))),
   );
   const atBest = substitution([a], [greatest(x, keyOfX)]);
-  for (const [index, cell] of [...initial.keys()].entries())
-    assign(cell, substitute(first[index], atBest));
+  for (const [index, cell] of cells.entries()) assign(cell, substitute(first[index], atBest));
 }
 
 /** Finds the comparison of the new element with the best so far. The key of a minimum is negated. */
