@@ -9,7 +9,7 @@ import { CODE } from '../smt/erasure.ts';
 import type { Model } from '../smt/model.ts';
 import { and, type Bool, cached, conjuncts, eq, not, subterms } from '../smt/terms.ts';
 import { mayCount } from '../symbolic/captures.ts';
-import { reject } from '../symbolic/context.ts';
+import { reject, type Failure } from '../symbolic/context.ts';
 import { denotes } from '../symbolic/denotation.ts';
 import type { Items } from '../symbolic/items.ts';
 import { everyTieBreak, type TieBreak } from '../symbolic/ties.ts';
@@ -28,6 +28,7 @@ import type { Prover } from './prover.ts';
 import { obligationOf, RealInputs } from './realInputs.ts';
 import type { Run } from './samples.ts';
 import type { State } from './system.ts';
+import { equal } from '../../../spec/framework/equal.ts';
 
 /** After this many steps, only those are compared that falsify another condition. */
 const COMPARED_STEPS = 200;
@@ -134,9 +135,12 @@ class Validation {
     if (this.steps >= COMPARED_STEPS && isKnown) return undefined;
     const obligation = obligationOf(this.#prover.hypothesis, run, trial);
     if (obligation === undefined) return 'The formulas lack a real step.';
-    const difference = differenceForEveryTie((tieBreak) =>
-      this.#compare(run, obligation, trial, tieBreak),
-    );
+    const { steps } = this;
+    const difference = differenceForEveryTie((tieBreak) => {
+      const found = this.#compare(run, obligation, trial, tieBreak);
+      if (found) this.steps = steps;
+      return found;
+    });
     return difference && `The formulas for ${obligation.label} ${difference}.`;
   }
 
@@ -164,10 +168,11 @@ class Validation {
     const ofState = this.#before.map(({ name, conclusion }) => ({ name, holds: conclusion }));
     const overlooked = wasViolated.find((name) => !falsifies(name, ofState));
     if (overlooked) return `miss a violation of "${overlooked}"`;
-    const isInexact = step.failures.some(
-      ({ kind, condition }) =>
-        (kind === 'unsupported' || kind === 'overflow') && model.holds(condition),
-    );
+    const fails = (wanted: Failure['kind']): boolean =>
+      step.failures.some(({ kind, condition }) => kind === wanted && model.holds(condition));
+    // The proof has shown that no reachable step does.
+    if (trial.isReachable && fails('unsupported')) return 'leave the subset in a real step';
+    const isInexact = fails('unsupported') || fails('overflow');
     // The real code keeps the view if the host keeps its state. The formulas compute it again.
     if (
       isInexact
@@ -196,7 +201,7 @@ class Validation {
   }
 }
 
-/** The order and the number of copies are not compared. */
+/** The formulas may have more copies of a packet, but not fewer. The order is not compared. */
 function sendsExactly(sends: Items, real: readonly AnyPacket[], model: Model): boolean {
   const matches = sends.flatMap(({ variables, guard, value }) =>
     model
@@ -204,8 +209,10 @@ function sendsExactly(sends: Items, real: readonly AnyPacket[], model: Model): b
       .filter((each) => each.holds(guard))
       .map((each) => real.filter((packet) => denotes(value, packet, each))),
   );
-  const matched = new Set(matches.flat());
-  return matches.every(({ length }) => length > 0) && real.every((each) => matched.has(each));
+  const hasAllCopies = (packet: AnyPacket): boolean =>
+    matches.filter((each) => each.includes(packet)).length
+    >= real.filter((other) => equal(other, packet)).length;
+  return matches.every(({ length }) => length > 0) && real.every(hasAllCopies);
 }
 
 /** All packets that were sent. A random behaviour forgets old ones. */

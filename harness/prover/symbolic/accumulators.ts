@@ -148,7 +148,9 @@ export class Accumulators {
   #finalScalar({ cell, before, probe, after }: Change, item: Item, infinite?: Step): Value {
     const isHidden = isTerm(probe) && this.#hidden.has(probe.unknown);
     if (!isHidden || kindOf(after as Term) !== probe.sort) return rejectDependent();
-    this.requireIndependent(after, probe);
+    // The patterns replace the probe in the formula. That would miss a probe in an axiom, such as that of a maximum.
+    const other = variable(probe.sort);
+    this.requireIndependent(replacing(probe, other)(after as Term));
     if (mode.hasUnboundedHosts && !infinite && isInteger(after) && isIncremented(probe, after))
       return this.#finalCount({ cell, before, probe, after }, item);
     return probe.sort === 'boolean'
@@ -168,8 +170,8 @@ export class Accumulators {
   }
 
   /** Rejects a value that mentions a hidden unknown. */
-  requireIndependent(value: Value, except?: Term): void {
-    const isHidden = (term: Term): boolean => term !== except && this.#hidden.has(term.unknown);
+  requireIndependent(value: Value): void {
+    const isHidden = (term: Term): boolean => this.#hidden.has(term.unknown);
     if (this.#hidden.size > 0 && termsOf(value).some(isHidden)) rejectDependent();
   }
 

@@ -54,6 +54,7 @@ import {
   uncountable,
   type Value,
 } from './values.ts';
+import { firstOf } from './positions.ts';
 
 /** Runs a loop over an unbounded segment. Returns the exits, of which the first that applies is taken. */
 export function runExactLoop(segment: Segment, iteration: Iteration): readonly Exit[] {
@@ -167,7 +168,12 @@ class ExactLoop {
     const [{ item, exits, effectsWhen }] = runs as [Run];
     const { variables, count } = item;
     const isAtExit = (when: Bool): boolean => exits.some((exit) => exit.when === when);
-    if (count === undefined || !effectsWhen.every(isAtExit)) return rejectExit();
+    if (!effectsWhen.every(isAtExit)) return rejectExit();
+    if (count === undefined) {
+      if (!mode.hasUnboundedHosts) return rejectExit();
+      this.hasTakenEffect = true;
+      return this.#iteration(firstOf({ ...item, guard: and(item.guard, leaves(exits)) }));
+    }
     const leaving = { guard: leaves(exits), value: undefined, variables };
     const found = search(0, count, 1, (index) => instantiate(leaving, [index]).guard);
     this.hasTakenEffect = true;

@@ -135,12 +135,20 @@ export function elementAtPosition(items: Items, position: Int): Value {
   return merge(isPresent, value, undefined);
 }
 
+/** The first element of an item, as a single one. */
+export function firstOf(item: Item): Item {
+  const { isPresent, sources } = selectAt(withSortKeys([item]), 0);
+  return { ...instantiate(item, sources[0]?.witnesses ?? []), guard: isPresent };
+}
+
 /** `list.at(-1)` */
 export const lastElement = (items: Items): Value =>
   elementAtPosition(inKeyOrder(inReverse(items)), 0);
 
 /** `list.slice(1)` or `list.slice(0, -1)` */
 export function withoutEnd(items: Items, end: 'first' | 'last'): Items {
+  // Each element must have one value of the variables.
+  lengthOfList(items);
   const keyed = withSortKeys(items);
   const { sources } = selectAt(end === 'first' ? keyed : inReverse(items), 0);
   const rest = sources.map(({ isOrigin, witnesses }, index) => {

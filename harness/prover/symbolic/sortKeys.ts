@@ -6,9 +6,20 @@
  * with equal keys, so the empty key is true of every list.
  */
 import { codeOf } from '../smt/erasure.ts';
-import { and, type Bool, eq, type Int, lt, multiply, or, type Valuation } from '../smt/terms.ts';
+import {
+  and,
+  type Bool,
+  eq,
+  type Int,
+  lt,
+  multiply,
+  or,
+  type Valuation,
+  not,
+} from '../smt/terms.ts';
 import { countTrue, groupsOf, type Items, isBounded, isSingle, ordered } from './items.ts';
 import { type Item, sortKeyOf } from './values.ts';
+import { fresh } from './unknowns.ts';
 
 export type SortKey = readonly Int[];
 export type KeyedItem = Item & { readonly sortKey: SortKey };
@@ -46,21 +57,22 @@ export function withSortKeys(items: Items): readonly KeyedItem[] {
   }));
 }
 
-/** The list that the keys order. The keys of single items must differ. */
+/** The list that the keys order. */
 export function inKeyOrder(items: readonly KeyedItem[]): Items {
   if (items.length === 1) return items;
   const group = {};
   const singles = items.filter(isSingle);
   // If the unbounded items turn out to be absent, ranks must order the others.
-  const rankOf = ({ sortKey }: KeyedItem): Int =>
-    countTrue(singles.map((other) => isBefore(other.sortKey, sortKey)));
+  const precedes = ({ sortKey: a }: KeyedItem, { sortKey: b }: KeyedItem): Bool =>
+    a !== b && or(isBefore(a, b), and(not(isBefore(b, a)), fresh('winsTie', 'boolean')));
+  const rankOf = (item: KeyedItem): Int => countTrue(singles.map((other) => precedes(other, item)));
   return items.map((item) => ({
     ...item,
     order: { group, rank: isSingle(item) ? rankOf(item) : 0 },
   }));
 }
 
-export const negated = (key: SortKey): SortKey => key.map((part) => multiply(part, -1));
+const negated = (key: SortKey): SortKey => key.map((part) => multiply(part, -1));
 
 export const inReverse = (items: Items): readonly KeyedItem[] =>
   withSortKeys(items).map((item) => ({ ...item, sortKey: negated(item.sortKey) }));

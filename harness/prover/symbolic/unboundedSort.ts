@@ -162,7 +162,12 @@ export function sortUnbounded({ items }: Collection, comparator: Value): Items {
     const sortKey = keyOfComparator(element, comparator);
     if (listed.length === 1) return [sortKey];
     const [origin] = element.variables as [Term];
-    return listed.map((_, index) => sortKey.map(substitution([origin], [index])));
+    return listed.map(({ variables }, index) => {
+      const own = sortKey.map(substitution([origin], [index]));
+      const isForeign = (each: Term) =>
+        element.variables.includes(each) && !variables.includes(each);
+      return own.flatMap(freeIn).some(isForeign) ? reject('this comparator', COMPARATOR_HINT) : own;
+    });
   };
   const keys = keysOf();
   return inKeyOrder(

@@ -100,6 +100,11 @@ return [${results.join(', ')}];
     return `({ hosts, others, me, next, state, equal }) => [${result}]`;
   }
 
+  /** The receivers of a packet. */
+  receivers(): string {
+    return this.#names(OUTERMOST, 1);
+  }
+
   #set(): string {
     return this.#oneOf(
       'state.seen',
@@ -257,7 +262,12 @@ return [${results.join(', ')}];
     const number = this.#number(scope, this.#random.pick([0, 0, 1]));
     const exceeds = this.#oneOf('>', '>=', '<');
     const changes: Record<Local, readonly string[]> = {
-      high: [`high = Math.max(high, ${number});`, `high = ${number};`, 'high = 1;'],
+      high: [
+        `if (others.findIndex((_, index) => index > high) > 0) high = Math.max(high, ${number});`,
+        `high = Math.max(high, ${number});`,
+        `high = ${number};`,
+        'high = 1;',
+      ],
       low: [
         `if (${number} < low) low = ${number};`,
         `low = low === Infinity ? ${this.#oneOf('1', number)} : Math.min(low, ${number});`,
@@ -290,6 +300,7 @@ return [${results.join(', ')}];
         `count += ${this.#condition(scope)} ? 1 : 0;`,
         `count += ${number};`,
         'count = count < 3 ? count + 1 : count;',
+        `if (${this.#names(scope, 0)}[count] !== me) count++;`,
       ],
       queue: [`queue.push(${name});`, 'queue.shift();', 'queue.pop();', `queue.unshift(${name});`],
       marks: [
@@ -363,3 +374,5 @@ export function randomHandler(random: Random): string {
   const generator = new HandlerGenerator(random);
   return random.happens(0.5) ? generator.handler() : generator.query();
 }
+
+export const randomReceivers = (random: Random): string => new HandlerGenerator(random).receivers();
