@@ -1,5 +1,6 @@
 // @module-tag deep
 import { afterAll, describe, expect, test } from 'vitest';
+import inductiveRing from '../../examples/inductiveRing.ts';
 import { compile } from '../../models/compile/compile.ts';
 import { openSolver } from '../smt/solver.ts';
 import { proveParameterized } from './induction.ts';
@@ -304,4 +305,105 @@ test.each([
     { inference: 'first' },
   );
   expect(outcome.verdict, outcome.message).toBe(verdict);
+});
+
+test('a count whose condition depends on it through a search is not summarized', async () => {
+  const isBad = ({ hosts, others }) => {
+    let count = 0;
+    for (const _ of hosts) if (others.findIndex((__, index) => index >= count) >= 0) count++;
+    return count > 4 && count < hosts.length;
+  };
+  expect((await prove(badIf(isBad))).message).toContain('iterations depend on each other');
+});
+
+const SUMMING = badIf(({ hosts }) => {
+  let sum = 0;
+  for (const index of hosts.keys()) sum += index;
+  return sum < 0;
+});
+
+test('a sum is reported with its line before any search, and is proved for a fixed number', async () => {
+  expect(await prove(SUMMING, { inference: 'first' })).toMatchObject({
+    cause: 'unsupported',
+    location: expect.stringContaining('induction.process.test'),
+  });
+  expect(await prove(SUMMING, { hosts: 3 })).toMatchObject({ verdict: 'proved' });
+});
+
+test('a missing invariant of the ring is inferred for a fixed number', async () => {
+  const { description } = inductiveRing;
+  const packetInvariants = Object.fromEntries(
+    Object.entries(description.packetInvariants).slice(0, -1),
+  );
+  const compiled = compile({ ...description, packetInvariants });
+  const options = { solver, hosts: 3, inference: 'first' } as const;
+  const outcome = await proveParameterized(compiled, { wrong: 'none' }, options);
+  expect(outcome.verdict).toBe('proved');
+  expect(outcome.inferred).not.toEqual([]);
+}, 300_000);
+
+/** Ways to remember hosts: the empty value, how to add a name, and how to count. */
+const COLLECTIONS = {
+  'a list': [
+    () => [],
+    (all, name) => (all.includes(name) ? all : [...all, name]),
+    (all) => all.length,
+  ],
+  'a sorted list': [
+    () => [],
+    (all, name) => [...new Set([...all, name])].sort(),
+    (all) => all.length,
+  ],
+  'a list of records': [
+    () => [],
+    (all, name) => [...all.filter((each) => each.name !== name), { name }],
+    (all) => all.length,
+  ],
+  'a record': [
+    () => ({}),
+    (all, name) => ({ ...all, [name]: 1 }),
+    (all) => Object.keys(all).length,
+  ],
+  'a record of flags': [
+    ({ hosts }) => hosts.reduce((all, name) => ({ ...all, [name]: false }), {}),
+    (all, name) => ({ ...all, [name]: true }),
+    (all) => Object.values(all).reduce((count, flag) => count + (flag ? 1 : 0), 0),
+  ],
+};
+
+test.each(Object.entries(COLLECTIONS))(
+  '%s has at most all hosts, and may have 5',
+  async (_, [empty, add, count]) => {
+    const parts = {
+      initial: (start) => ({ isBad: false, n: 0, seen: empty(start) }),
+      on: { ping: ({ state, from, update }) => update({ seen: add(state.seen, from) }) },
+    };
+    const tooMany = badIf(({ state, hosts }) => count(state.seen) > hosts.length, parts);
+    expect(await prove(tooMany)).toMatchObject({ verdict: 'proved' });
+    const five = badIf(({ state }) => count(state.seen) === 5, parts);
+    expect(await prove(five, { isBrief: true })).toMatchObject({ cause: 'solver' });
+  },
+);
+
+test('a list whose names repeat only after many steps is not taken for a set', async () => {
+  const parts = {
+    initial: () => ({ isBad: false, n: 0, seen: [] }),
+    on: {
+      ping({ state, from, update }) {
+        if (state.n > 1_000 || !state.seen.includes(from)) update({ seen: [...state.seen, from] });
+      },
+    },
+  };
+  const repeats = badIf(({ state, hosts }) => state.seen.length > hosts.length, parts);
+  expect(await prove(repeats, { isBrief: true })).toMatchObject({ cause: 'solver' });
+});
+
+test("a ballot that is a multiple of the number of hosts plus an index is its host's", async () => {
+  const isBad = ({ state, hosts, me }) =>
+    (state.n * hosts.length + hosts.indexOf(me)) % hosts.length !== hosts.indexOf(me);
+  const outcome = await prove(badIf(isBad));
+  expect(outcome.verdict).toBe('proved');
+  expect(outcome.scope.at(-1)).toContain('overflow up to 1024 hosts');
+  const isLarge = ({ state, hosts }) => hosts.length > 2_000 && state.n * hosts.length > 0;
+  expect(await prove(badIf(isLarge), { isBrief: true })).toMatchObject({ cause: 'solver' });
 });

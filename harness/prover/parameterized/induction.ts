@@ -49,6 +49,7 @@ import { establishTypes } from './typeProof.ts';
 import { guessTypes, showType } from './types.ts';
 import { validate } from './validation.ts';
 import { findReachedUnsupported } from './realInputs.ts';
+import { MAX_HOST_FACTOR, productsIn } from '../symbolic/multiples.ts';
 
 export interface ParameterizedOptions extends Pick<ProofOptions, 'solver' | 'effort' | 'captured'> {
   /** Default: any number. */
@@ -219,6 +220,13 @@ function conditionsOf({ obligations }: Hypothesis): readonly string[] {
   return [...names].sort((a, b) => general.indexOf(a) - general.indexOf(b) || (a < b ? -1 : 1));
 }
 
+function scopeOfProducts({ obligations }: Hypothesis): readonly string[] {
+  const failures = obligations.flatMap(({ goals }) => goals.flatMap((goal) => goal.failures));
+  const hasProducts = failures.some(({ condition }) => productsIn(condition).length > 0);
+  const note = `Products with a number of hosts are checked for overflow up to ${MAX_HOST_FACTOR} hosts.`;
+  return hasProducts ? [note] : [];
+}
+
 async function prove(
   compiled: CompiledSystem,
   settings: Settings,
@@ -283,7 +291,7 @@ async function prove(
     isParameterized: true,
     ...('least' in extent && { leastHosts: extent.least }),
     inferred: lemmas.map(({ table, name, source }) => ({ table, name, source })),
-    scope: (runs.at(-1) as Run).subject.scope,
+    scope: [...(runs.at(-1) as Run).subject.scope, ...scopeOfProducts(hypothesis)],
   };
 }
 

@@ -98,6 +98,11 @@ export function guessTypes(runs: readonly Run[]): SystemTypes {
   const withNames = (type: Type): Type => {
     const parts = partsOf(type);
     const strings = parts.flatMap(wordOf);
+    // A string that is built from a name may be any.
+    if (
+      strings.some((text) => !roleOf.has(text) && roleOf.keys().some((name) => text.includes(name)))
+    )
+      return joinTypes([{ kind: 'string' }, type]);
     const roles = new Set(strings.flatMap((text) => roleOf.get(text) ?? []));
     if (roles.size === 0) return type;
     const known = parts.find(isNameType);
@@ -157,6 +162,15 @@ export function guessTypes(runs: readonly Run[]): SystemTypes {
     ),
   };
 }
+
+/** The type for one number of hosts, with their names as constants. */
+export const withConstantNames = (type: Type, { subject, roles }: Run): Type =>
+  mapType(type, (part) => {
+    if ('element' in part) return { ...part, distinctBy: [] };
+    if (!isNameType(part)) return part;
+    const names = subject.hosts.filter((_, host) => part.roles.includes(roles[host] as number));
+    return union([...names, ...part.words].map(constant));
+  });
 
 /** That the strings of a value are names wherever its type has them. An `arbitrary` value has any strings there. */
 export function hasNames(value: Value, type: Type, roles: readonly Role[]): Bool {

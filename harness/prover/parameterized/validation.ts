@@ -2,7 +2,7 @@ import { Random } from '../../simulator/random.ts';
 import { unlessHanging } from '../proof/concrete.ts';
 import { mismatch } from '../proof/counterexample.ts';
 import type { Proved, Undecided } from '../proof/outcome.ts';
-import { inferTypes, initialStates, type Sample } from '../proof/samples.ts';
+import { inferTypes, initialStates, type Sample, type SystemTypes } from '../proof/samples.ts';
 import { Situations } from '../proof/situations.ts';
 import { type Trial, trialsOf } from '../proof/validation.ts';
 import { CODE } from '../smt/erasure.ts';
@@ -29,6 +29,9 @@ import { obligationOf, RealInputs } from './realInputs.ts';
 import type { Run } from './samples.ts';
 import type { State } from './system.ts';
 import { equal } from '../../../spec/framework/equal.ts';
+import { type Type } from '../symbolic/types.ts';
+import { hasDictionary } from '../symbolic/conformance.ts';
+import { withConstantNames } from './types.ts';
 
 /** After this many steps, only those are compared that falsify another condition. */
 const COMPARED_STEPS = 200;
@@ -220,6 +223,20 @@ const packetsOf = (history: readonly Sample[]): readonly AnyPacket[] => [
   ...new Set(history.flatMap(({ step }) => step.after.packets)),
 ];
 
+/** For one number of hosts a dictionary would be a union of records, one for each set of keys. */
+function typesOf(run: Run, proved: SystemTypes): SystemTypes {
+  const sampled = inferTypes(run.subject, run.states);
+  const choose = (own: Type, general: Type): Type =>
+    hasDictionary(general) ? withConstantNames(general, run) : own;
+  return {
+    ...sampled,
+    hosts: sampled.hosts.map((own, host) =>
+      choose(own, proved.hosts[run.roles[host] as number] as Type),
+    ),
+    ghost: choose(sampled.ghost, proved.ghost),
+  };
+}
+
 function compareSteps(
   validation: Validation,
   prover: Prover,
@@ -230,10 +247,14 @@ function compareSteps(
   const sources = runs
     .filter(({ samples }) => samples.length > 0)
     .map((run) => {
-      const { subject, states, samples } = run;
+      const { subject, samples } = run;
       return {
         run,
-        situations: new Situations({ subject, types: inferTypes(subject, states) }, goals, samples),
+        situations: new Situations(
+          { subject, types: typesOf(run, prover.hypothesis.system.types) },
+          goals,
+          samples,
+        ),
       };
     });
   for (let batch = 0; batch * BATCH_SIZE < MAX_TRIED_STEPS && !isDone(); batch++) {

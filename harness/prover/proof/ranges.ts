@@ -35,6 +35,7 @@ import type { Subject, SymbolicState } from '../systems/subject.ts';
 import type { Obligation as FixedObligation, Goal } from './obligations.ts';
 import type { Undecided } from './outcome.ts';
 import { negationOf, type Refuter } from './queries.ts';
+import { boundsOfProducts } from '../symbolic/multiples.ts';
 
 /** An obligation for a fixed or any number of hosts. */
 interface Obligation
@@ -207,8 +208,9 @@ class Ranges {
     const ranges = and(le(SMALL, this.#scale), known, boundedInputs(obligation, this.#holdsBefore));
     for (const facts of [ranges, and(ranges, obligation.facts)]) {
       const label = `${obligation.label}: ranges of numbers`;
-      if (await this.#queries.refutes(label, facts, negationOf(facts, goals), this.#attempts))
-        return true;
+      const negation = negationOf(facts, goals);
+      const assumed = and(facts, boundsOfProducts(negation));
+      if (await this.#queries.refutes(label, assumed, negation, this.#attempts)) return true;
     }
     return false;
   }

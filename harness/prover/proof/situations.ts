@@ -12,6 +12,7 @@ import type { AnyPacket, ConcreteState, Fields } from '../systems/subject.ts';
 import type { Situation } from './concrete.ts';
 import type { Goal, Hypothesis } from './obligations.ts';
 import { haveTypes, type Sample } from './samples.ts';
+import { conformed } from '../symbolic/conformance.ts';
 
 const TRAINING_STEPS = 100;
 const OTHER_PACKETS = 2;
@@ -85,9 +86,14 @@ export class Situations {
   }
 
   #isWellTyped({ hosts, ghost, view, packets }: ConcreteState): boolean {
-    const state = { hosts: hosts.map(lift), ghost: lift(ghost), view: lift(view) };
+    const { types } = this.#hypothesis;
+    const state = {
+      hosts: hosts.map((fields, host) => conformed(lift(fields), types.hosts[host] as Type)),
+      ghost: conformed(lift(ghost), types.ghost),
+      view: lift(view),
+    };
     const items = packets.map((each) => itemOf(lift(each)));
-    return haveTypes(this.#hypothesis.types, state, items) === true;
+    return haveTypes(types, state, items) === true;
   }
 
   #change(state: ConcreteState): ConcreteState {

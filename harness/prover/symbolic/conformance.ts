@@ -13,7 +13,7 @@ import {
 } from './values.ts';
 import { groupOf, partsOf } from './valueTypes.ts';
 
-const hasDictionary = (type: Type): boolean =>
+export const hasDictionary = (type: Type): boolean =>
   collectionsIn(type).some(({ kind }) => kind === 'dictionary');
 
 function conformedSingle(value: Single, parts: readonly Type[]): Single {

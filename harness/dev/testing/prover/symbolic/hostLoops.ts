@@ -89,6 +89,10 @@ return [${results.join(', ')}];
       () => this.#element(OUTERMOST, this.#numbers(OUTERMOST, 2), 'numbers'),
       () => `${this.#names(OUTERMOST, 2)}.length + 0 >= hosts.length`,
       () => `${this.#names(OUTERMOST, 1)}.indexOf(next)`,
+      () => `${this.#ballot()} ${this.#oneOf('+ 0', '% hosts.length')}`,
+      () => `Math.floor((${this.#number(OUTERMOST)} - 1) / hosts.length)`,
+      () => `('v' + ${this.#name(OUTERMOST)} + '!' === 'v' + next + '!')`,
+      () => `('v' + ${this.#number(OUTERMOST)} === 'v1')`,
       () => `hosts.find((each) => each === ${this.#name(OUTERMOST)})`,
       () => `equal(${this.#names(OUTERMOST, 1)}, ${this.#names(OUTERMOST, 1)})`,
       () =>
@@ -103,6 +107,10 @@ return [${results.join(', ')}];
   /** The receivers of a packet. */
   receivers(): string {
     return this.#names(OUTERMOST, 1);
+  }
+
+  #ballot(): string {
+    return `((${this.#number(OUTERMOST)} - 1) * hosts.length + ${this.#number(OUTERMOST)})`;
   }
 
   #set(): string {
