@@ -33,6 +33,7 @@ import { lift } from '../symbolic/heap.ts';
 import { hostHooks } from '../symbolic/hooks.ts';
 import { elementAt, type Items, tabulate } from '../symbolic/items.ts';
 import { equalLists } from '../symbolic/listEquality.ts';
+import type { Type } from '../symbolic/types.ts';
 import { indexedForms, sizes } from '../symbolic/unboundedHosts.ts';
 import {
   alternativesOf,
@@ -44,7 +45,6 @@ import {
   RecordValue,
   type Value,
 } from '../symbolic/values.ts';
-import { type Type } from '../symbolic/types.ts';
 
 export type Settings = Readonly<Record<string, SettingValue>>;
 

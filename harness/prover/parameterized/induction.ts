@@ -26,6 +26,7 @@ import { withTerms } from '../proof/withTerms.ts';
 import { and, not } from '../smt/terms.ts';
 import { CapturedData, functionsIn, rejectDuplicateKeys } from '../symbolic/captures.ts';
 import { type FieldRead, fieldReads } from '../symbolic/fieldReads.ts';
+import { MAX_HOST_FACTOR, productsIn } from '../symbolic/multiples.ts';
 import type { Type } from '../symbolic/types.ts';
 import { RecordValue } from '../symbolic/values.ts';
 import {
@@ -43,13 +44,12 @@ import { inferInvariants } from './inference/search.ts';
 import { formulasOf } from './invariants.ts';
 import { Hypothesis, type Obligation } from './obligations.ts';
 import { Prover } from './prover.ts';
+import { findReachedUnsupported } from './realInputs.ts';
 import { type Run, runOf } from './samples.ts';
 import { ParameterizedSystem } from './system.ts';
 import { establishTypes } from './typeProof.ts';
 import { guessTypes, showType } from './types.ts';
 import { validate } from './validation.ts';
-import { findReachedUnsupported } from './realInputs.ts';
-import { MAX_HOST_FACTOR, productsIn } from '../symbolic/multiples.ts';
 
 export interface ParameterizedOptions extends Pick<ProofOptions, 'solver' | 'effort' | 'captured'> {
   /** Default: any number. */

@@ -7,7 +7,8 @@ import type { Sample } from '../proof/samples.ts';
 import { NAMES } from '../smt/erasure.ts';
 import type { Model } from '../smt/model.ts';
 import type { Constant } from '../smt/terms.ts';
-import { reject, type Failure } from '../symbolic/context.ts';
+import { mayCount } from '../symbolic/captures.ts';
+import { type Failure, reject } from '../symbolic/context.ts';
 import { modelOf } from '../symbolic/inputs.ts';
 import { TIE, type TieBreak } from '../symbolic/ties.ts';
 import {
@@ -21,7 +22,6 @@ import type { Hypothesis, Obligation } from './obligations.ts';
 import { type Provenance, pastStatesOf } from './provenance.ts';
 import type { Run } from './samples.ts';
 import { INPUTS, type StepScope } from './system.ts';
-import { mayCount } from '../symbolic/captures.ts';
 
 type Inputs = Map<string, unknown>;
 type Choices = Pick<RealStep, 'picks' | 'chose' | 'used'>;

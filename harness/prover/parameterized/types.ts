@@ -13,9 +13,9 @@ import {
   formatType,
   hasType,
   inferType,
+  type StringType,
   type Type,
   union,
-  type StringType,
 } from '../symbolic/types.ts';
 import {
   alternativesOf,

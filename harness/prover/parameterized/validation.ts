@@ -1,3 +1,4 @@
+import { equal } from '../../../spec/framework/equal.ts';
 import { Random } from '../../simulator/random.ts';
 import { unlessHanging } from '../proof/concrete.ts';
 import { mismatch } from '../proof/counterexample.ts';
@@ -9,10 +10,12 @@ import { CODE } from '../smt/erasure.ts';
 import type { Model } from '../smt/model.ts';
 import { and, type Bool, cached, conjuncts, eq, not, subterms } from '../smt/terms.ts';
 import { mayCount } from '../symbolic/captures.ts';
-import { reject, type Failure } from '../symbolic/context.ts';
+import { hasDictionary } from '../symbolic/conformance.ts';
+import { type Failure, reject } from '../symbolic/context.ts';
 import { denotes } from '../symbolic/denotation.ts';
 import type { Items } from '../symbolic/items.ts';
 import { everyTieBreak, type TieBreak } from '../symbolic/ties.ts';
+import type { Type } from '../symbolic/types.ts';
 import { tuple } from '../symbolic/values.ts';
 import {
   type AnyPacket,
@@ -28,9 +31,6 @@ import type { Prover } from './prover.ts';
 import { obligationOf, RealInputs } from './realInputs.ts';
 import type { Run } from './samples.ts';
 import type { State } from './system.ts';
-import { equal } from '../../../spec/framework/equal.ts';
-import { type Type } from '../symbolic/types.ts';
-import { hasDictionary } from '../symbolic/conformance.ts';
 import { withConstantNames } from './types.ts';
 
 /** After this many steps, only those are compared that falsify another condition. */

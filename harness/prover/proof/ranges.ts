@@ -23,6 +23,7 @@ import {
 } from '../smt/terms.ts';
 import type { Failure } from '../symbolic/context.ts';
 import { all } from '../symbolic/items.ts';
+import { boundsOfProducts } from '../symbolic/multiples.ts';
 import { isWithin } from '../symbolic/operators.ts';
 import {
   alternativesOf,
@@ -35,7 +36,6 @@ import type { Subject, SymbolicState } from '../systems/subject.ts';
 import type { Obligation as FixedObligation, Goal } from './obligations.ts';
 import type { Undecided } from './outcome.ts';
 import { negationOf, type Refuter } from './queries.ts';
-import { boundsOfProducts } from '../symbolic/multiples.ts';
 
 /** An obligation for a fixed or any number of hosts. */
 interface Obligation

@@ -4,6 +4,7 @@ import { Random } from '../../simulator/random.ts';
 import { Model } from '../smt/model.ts';
 import { FOREIGN_STRING } from '../smt/script.ts';
 import { cached, subterms } from '../smt/terms.ts';
+import { conformed } from '../symbolic/conformance.ts';
 import { lift, lower } from '../symbolic/heap.ts';
 import { arbitrary } from '../symbolic/inputs.ts';
 import type { Type } from '../symbolic/types.ts';
@@ -12,7 +13,6 @@ import type { AnyPacket, ConcreteState, Fields } from '../systems/subject.ts';
 import type { Situation } from './concrete.ts';
 import type { Goal, Hypothesis } from './obligations.ts';
 import { haveTypes, type Sample } from './samples.ts';
-import { conformed } from '../symbolic/conformance.ts';
 
 const TRAINING_STEPS = 100;
 const OTHER_PACKETS = 2;

@@ -10,6 +10,7 @@
 import { rewriting } from '../smt/rewriting.ts';
 import {
   and,
+  apply,
   type Bool,
   conjuncts,
   exists,
@@ -17,6 +18,7 @@ import {
   freeIn,
   type Int,
   implies,
+  isTerm,
   le,
   multiply,
   not,
@@ -24,10 +26,8 @@ import {
   substitution,
   type Term,
   type Unknown,
-  apply,
-  isTerm,
 } from '../smt/terms.ts';
-import { context, inRegion, relaxFailures, type Unsupported, checkpoint } from './context.ts';
+import { checkpoint, context, inRegion, relaxFailures, type Unsupported } from './context.ts';
 import { stored, under, unsupported } from './control.ts';
 import { equalValues, isIdentical } from './items.ts';
 import { assign, type Cell, type Iteration, read, write } from './loopBody.ts';

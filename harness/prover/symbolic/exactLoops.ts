@@ -42,6 +42,7 @@ import {
   read,
   write,
 } from './loopBody.ts';
+import { firstOf } from './positions.ts';
 import {
   Collection,
   type Item,
@@ -54,7 +55,6 @@ import {
   uncountable,
   type Value,
 } from './values.ts';
-import { firstOf } from './positions.ts';
 
 /** Runs a loop over an unbounded segment. Returns the exits, of which the first that applies is taken. */
 export function runExactLoop(segment: Segment, iteration: Iteration): readonly Exit[] {

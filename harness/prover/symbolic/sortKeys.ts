@@ -13,13 +13,13 @@ import {
   type Int,
   lt,
   multiply,
+  not,
   or,
   type Valuation,
-  not,
 } from '../smt/terms.ts';
 import { countTrue, groupsOf, type Items, isBounded, isSingle, ordered } from './items.ts';
-import { type Item, sortKeyOf } from './values.ts';
 import { fresh } from './unknowns.ts';
+import { type Item, sortKeyOf } from './values.ts';
 
 export type SortKey = readonly Int[];
 export type KeyedItem = Item & { readonly sortKey: SortKey };
