@@ -365,6 +365,7 @@ const COLLECTIONS = {
     (all) => Object.keys(all).length,
   ],
   'a record of flags': [
+    // biome-ignore lint/performance/noAccumulatingSpread: users write this
     ({ hosts }) => hosts.reduce((all, name) => ({ ...all, [name]: false }), {}),
     (all, name) => ({ ...all, [name]: true }),
     (all) => Object.values(all).reduce((count, flag) => count + (flag ? 1 : 0), 0),

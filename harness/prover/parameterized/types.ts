@@ -88,13 +88,8 @@ function withDictionaries(root: Type, isName: (text: string) => boolean): Type {
   });
 }
 
-/** `hosts` has a type for each role. */
-export function guessTypes(runs: readonly Run[]): SystemTypes {
-  const roleOf = new Map(
-    runs.flatMap(({ subject, roles }) =>
-      subject.hosts.map((name, host) => [name, roles[host] as number]),
-    ),
-  );
+/** Replaces the names of hosts by their roles. */
+function withRoles(root: Type, roleOf: ReadonlyMap<string, number>): Type {
   const withNames = (type: Type): Type => {
     const parts = partsOf(type);
     const strings = parts.flatMap(wordOf);
@@ -125,11 +120,24 @@ export function guessTypes(runs: readonly Run[]): SystemTypes {
         ...(part.key && { key: withNames(part.key) }),
       };
     });
+  return withNames(withNamesInside(root));
+}
+
+/** `hosts` has a type for each role. */
+export function guessTypes(runs: readonly Run[]): SystemTypes {
+  const roleOf = new Map(
+    runs.flatMap(({ subject, roles }) =>
+      subject.hosts.map((name, host) => [name, roles[host] as number]),
+    ),
+  );
   const { code, messages, forgeable } = (runs[0] as Run).subject;
   const orderedFrom = usesJson(code) ? 0 : Number.POSITIVE_INFINITY;
   const infer = (values: readonly unknown[], path: string, depth: number): Type => {
     const type = inferType(values, [], path, orderedFrom + depth, []);
-    return withNames(withNamesInside(withDictionaries(type, (text) => roleOf.has(text))));
+    return withRoles(
+      withDictionaries(type, (text) => roleOf.has(text)),
+      roleOf,
+    );
   };
   const sampled = runs.map(({ roles, states }) => ({ roles, states }));
   const states = sampled.flatMap((run) => run.states);

@@ -265,6 +265,32 @@ return [${results.join(', ')}];
     );
   }
 
+  #changesOfCountsAndRecords(scope: Scope, name: string, number: string) {
+    return {
+      count: [
+        'count++;',
+        `count += ${this.#condition(scope)} ? 1 : 0;`,
+        `count += ${number};`,
+        'count = count < 3 ? count + 1 : count;',
+        `if (${this.#names(scope, 0)}[count] !== me) count++;`,
+      ],
+      queue: [`queue.push(${name});`, 'queue.shift();', 'queue.pop();', `queue.unshift(${name});`],
+      marks: [
+        `marks[${name}] = ${number};`,
+        `marks[${name}] = (marks[${name}] ?? 0) + 1;`,
+        `delete marks[${name}];`,
+        `marks.all = ${number};`,
+        `Object.assign(marks, Object.fromEntries(others.map((each) => [each, ${number}])));`,
+      ],
+      fresh: [`fresh[${name}] = ${number};`],
+      terms: [
+        `terms = { ...terms, [${number}]: ${name} };`,
+        `terms = { 2: me, ...terms };`,
+        `{ const { [${number}]: _, ...rest } = terms; terms = rest; }`,
+      ],
+    };
+  }
+
   #change(scope: Scope): string {
     const name = this.#name(scope);
     const number = this.#number(scope, this.#random.pick([0, 0, 1]));
@@ -303,27 +329,7 @@ return [${results.join(', ')}];
         `if (labels.get(${number} - 1) !== me) labels.set(${number}, ${name});`,
         `labels.delete(${number});`,
       ],
-      count: [
-        'count++;',
-        `count += ${this.#condition(scope)} ? 1 : 0;`,
-        `count += ${number};`,
-        'count = count < 3 ? count + 1 : count;',
-        `if (${this.#names(scope, 0)}[count] !== me) count++;`,
-      ],
-      queue: [`queue.push(${name});`, 'queue.shift();', 'queue.pop();', `queue.unshift(${name});`],
-      marks: [
-        `marks[${name}] = ${number};`,
-        `marks[${name}] = (marks[${name}] ?? 0) + 1;`,
-        `delete marks[${name}];`,
-        `marks.all = ${number};`,
-        `Object.assign(marks, Object.fromEntries(others.map((each) => [each, ${number}])));`,
-      ],
-      fresh: [`fresh[${name}] = ${number};`],
-      terms: [
-        `terms = { ...terms, [${number}]: ${name} };`,
-        `terms = { 2: me, ...terms };`,
-        `{ const { [${number}]: _, ...rest } = terms; terms = rest; }`,
-      ],
+      ...this.#changesOfCountsAndRecords(scope, name, number),
       record: [
         `record = { ...record, seen: new Set(record.seen).add(${name}) };`,
         `if (record.seen.has(${name})) record = { ...record, votes: new Map(record.votes).set(${name}, ${number}) };`,
