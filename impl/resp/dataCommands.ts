@@ -4,12 +4,17 @@
  * Each command is translated into one atomic request to the service. Only `KEYS` and one script need several.
  */
 import { ENTRY_BYTES } from '../apps/entryMap.ts';
-import type { Condition, StoreOperation } from '../store/machine/storeMessages.ts';
+import type {
+  OperationReply,
+  StoreOperation,
+  Transaction,
+} from '../store/machine/storeMessages.ts';
 import {
+  EXPIRY_OPTIONS,
   EXPIRY_SYNTAX,
   expire,
   expireOperation,
-  parseSetOptions,
+  expiryIn,
   timeLeft,
   UNITS,
 } from './expiry.ts';
@@ -18,6 +23,7 @@ import {
   ErrorReply,
   NOT_AN_INTEGER,
   OK,
+  type RespReply,
   StatusReply,
   SYNTAX_ERROR,
   unknownSubcommand,
@@ -36,7 +42,7 @@ import {
   STATUS,
 } from './requestPlan.ts';
 import { evaluate, hashOf } from './scripts.ts';
-import { parseInteger, toToken } from './words.ts';
+import { type OptionGroups, type Options, parseInteger, parseOptions, toToken } from './words.ts';
 
 type Definition = readonly [syntax: string, summary: string, ask: DataCommand['ask']];
 
@@ -122,16 +128,19 @@ const LIST_COMMANDS: Readonly<Record<string, Definition>> = {
   KEYS: ['pattern', 'Lists the keys that match a pattern', ([, pattern]) => listKeys(pattern)],
 };
 
+const countDeleted = (replies: readonly OperationReply[]): number =>
+  count(replies, ({ type }) => type === 'deleted');
+
 const remove: DataCommand['ask'] = ([, ...keys]) =>
   planAll(
     keys.map((key) => ({ type: 'delete', key })),
-    (replies) => count(replies, ({ type }) => type === 'deleted'),
+    countDeleted,
   );
 
 const WRITE_COMMANDS: Readonly<Record<string, Definition>> = {
   SET: [
-    `key value [NX|XX] [GET] [${EXPIRY_SYNTAX}|KEEPTTL]`,
-    'Sets a key; with NX only if it is missing, with XX only if it exists. GET returns the old value',
+    `key value [NX|XX|IFEQ expected|IFNE unexpected] [GET] [${EXPIRY_SYNTAX}|KEEPTTL]`,
+    'Sets a key; with NX only if it is missing, XX if it exists, IFEQ if it has that value, IFNE if not. GET returns the old value',
     ([name, key, value, ...options]) => set(name, key, value, options),
   ],
   ...forUnits({ EX: 'SETEX', PX: 'PSETEX' }, (unit, token) => [
@@ -187,6 +196,16 @@ const WRITE_COMMANDS: Readonly<Record<string, Definition>> = {
   ],
   DEL: ['key...', 'Deletes keys, and returns how many existed', remove],
   UNLINK: ['key...', 'Deletes keys, as DEL does', remove],
+  DELEX: [
+    'key [IFEQ expected|IFNE unexpected]',
+    'Deletes a key; with IFEQ only if it has that value, with IFNE only if it has another',
+    ([, key, ...options]) => delEx(key, options),
+  ],
+  DELIFEQ: [
+    'key expected',
+    'Deletes a key if it has this value',
+    ([, key, value]) => deleteIf(key, new Map([['IFEQ', value]])),
+  ],
   APPEND: [
     'key value',
     'Appends to the value of a key, and returns the new length',
@@ -240,6 +259,21 @@ export const DATA_COMMANDS: Readonly<Record<string, DataCommand>> = Object.fromE
   ),
 );
 
+/** Redis also compares digests of values, which the store cannot do. */
+const DIGEST_OPTIONS = { IFDEQ: 1, IFDNE: 1 } as const;
+const NO_DIGESTS = new ErrorReply('ERR this server has no digests of values: use IFEQ or IFNE');
+const COMPARISON_OPTIONS = { IFEQ: 1, IFNE: 1, ...DIGEST_OPTIONS } as const;
+
+const SET_OPTIONS: OptionGroups = [
+  { NX: 0, XX: 0, ...COMPARISON_OPTIONS },
+  { GET: 0 },
+  { ...EXPIRY_OPTIONS, KEEPTTL: 0 },
+];
+const GETEX_OPTIONS: OptionGroups = [{ ...EXPIRY_OPTIONS, PERSIST: 0 }];
+
+const hasDigest = (options: Options): boolean =>
+  Object.keys(DIGEST_OPTIONS).some((token) => options.has(token));
+
 function set(
   name: Buffer,
   key: Buffer,
@@ -248,59 +282,78 @@ function set(
 ): RequestPlan | ErrorReply {
   const plain: StoreOperation = { type: 'set', key, value };
   if (words.length === 0) return planOne(plain, () => OK);
-  const options = parseSetOptions(name, words, ['NX', 'XX', 'GET'], 'KEEPTTL');
-  if (options === undefined || (options.flags.has('NX') && options.flags.has('XX')))
-    return SYNTAX_ERROR;
-  const { flags, ttl } = options;
-  if (ttl instanceof ErrorReply) return ttl;
-  if (flags.has('KEEPTTL')) {
-    const { request: fallback } = setIf(flags, key, [plain]);
-    return { ...setIf(flags, key, [{ type: 'replace', key, value }]), fallback };
+  const options = parseOptions(words, SET_OPTIONS);
+  if (options === undefined) return SYNTAX_ERROR;
+  const expiry = expiryIn(name, options);
+  if (expiry instanceof ErrorReply) return expiry;
+  if (hasDigest(options)) return NO_DIGESTS;
+  if (options.has('KEEPTTL')) {
+    const { request: fallback } = setIf(options, key, [plain]);
+    return { ...setIf(options, key, [{ type: 'replace', key, value }]), fallback };
   }
-  if (ttl === undefined) return setIf(flags, key, [plain]);
-  return setIf(
-    flags,
-    key,
-    ttl > 0 ? [plain, expireOperation(key, ttl)] : [expireOperation(key, ttl)],
-  );
+  if (expiry === undefined) return setIf(options, key, [plain]);
+  const expiring = expireOperation(key, expiry);
+  return setIf(options, key, expiry.ttl > 0 ? [plain, expiring] : [expiring]);
 }
 
-/** Plans the writes of a `SET` according to its flags `NX`, `XX` and `GET`. */
-function setIf(
-  flags: ReadonlySet<string>,
+/**
+ * Returns a transaction that executes `reads`, and then `writes` if the condition among the options holds. The store has no
+ * condition for `IFNE`, so that one swaps the branches.
+ */
+function conditional(
+  options: Options,
   key: Buffer,
   writes: readonly StoreOperation[],
-): RequestPlan {
-  const [nx, xx, get] = ['NX', 'XX', 'GET'].map((flag) => flags.has(flag));
-  const conditions: Condition[] = nx
-    ? [{ type: 'missing', key }]
-    : xx
-      ? [{ type: 'exists', key }]
-      : [];
-  if (get) {
-    const read: StoreOperation = { type: 'get', key };
-    const branches = { conditions, operations: [read, ...writes], otherwise: [read] };
-    return planTransaction(branches, ([old]) => old && expectValue(old));
-  }
-  if (conditions.length === 0) return planAll(writes, () => OK);
-  return planTransaction({ conditions, operations: writes }, (_, holds) =>
-    holds ? OK : undefined,
-  );
+  reads: readonly StoreOperation[] = [],
+): Omit<Transaction, 'type'> {
+  const branches = { operations: [...reads, ...writes], otherwise: reads };
+  if (options.has('NX')) return { conditions: [{ type: 'missing', key }], ...branches };
+  if (options.has('XX')) return { conditions: [{ type: 'exists', key }], ...branches };
+  const value = options.get('IFEQ') ?? options.get('IFNE');
+  if (value === undefined) return { conditions: [], ...branches };
+  const conditions = [{ type: 'is', key, value } as const];
+  if (options.has('IFEQ')) return { conditions, ...branches };
+  return { conditions, operations: branches.otherwise, otherwise: branches.operations };
 }
 
-function getEx(name: Buffer, key: Buffer, words: readonly Buffer[]): RequestPlan | ErrorReply {
-  const options = parseSetOptions(name, words, [], 'PERSIST');
-  if (options === undefined) return SYNTAX_ERROR;
-  const { flags, ttl } = options;
-  // Redis looks for the key before it checks the time.
-  if (ttl instanceof ErrorReply) {
-    return planOne({ type: 'length', key }, (reply) =>
-      expectNumber(reply) === undefined ? undefined : ttl,
-    );
+/** Plans the writes of a `SET` according to its condition and its option `GET`. */
+function setIf(options: Options, key: Buffer, writes: readonly StoreOperation[]): RequestPlan {
+  if (options.has('GET')) {
+    const transaction = conditional(options, key, writes, [{ type: 'get', key }]);
+    return planTransaction(transaction, ([old]) => old && expectValue(old));
   }
+  const transaction = conditional(options, key, writes);
+  if (transaction.conditions.length === 0) return planAll(writes, () => OK);
+  return planTransaction(transaction, (replies) => (replies.length > 0 ? OK : undefined));
+}
+
+const deleteIf = (key: Buffer, options: Options): RequestPlan =>
+  planTransaction(conditional(options, key, [{ type: 'delete', key }]), countDeleted);
+
+const INVALID_CONDITION = new ErrorReply('ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE');
+
+function delEx(key: Buffer, words: readonly Buffer[]): RequestPlan | ErrorReply {
+  if (words.length === 0) return planAll([{ type: 'delete', key }], countDeleted);
+  if (words.length !== 2) return wrongArity('delex');
+  const options = parseOptions(words, [COMPARISON_OPTIONS]);
+  if (options === undefined) return failIfExists(key, INVALID_CONDITION, 0);
+  return hasDigest(options) ? NO_DIGESTS : deleteIf(key, options);
+}
+
+/** Redis looks for the key before it checks some arguments. */
+const failIfExists = (key: Buffer, error: ErrorReply, ifMissing: RespReply): RequestPlan =>
+  planOne({ type: 'length', key }, (reply) =>
+    expectNumber(reply) === undefined ? ifMissing : error,
+  );
+
+function getEx(name: Buffer, key: Buffer, words: readonly Buffer[]): RequestPlan | ErrorReply {
+  const options = parseOptions(words, GETEX_OPTIONS);
+  if (options === undefined) return SYNTAX_ERROR;
+  const expiry = expiryIn(name, options);
+  if (expiry instanceof ErrorReply) return failIfExists(key, expiry, undefined);
   const operations: StoreOperation[] = [{ type: 'get', key }];
-  if (ttl !== undefined) operations.push(expireOperation(key, ttl));
-  if (flags.has('PERSIST')) operations.push({ type: 'persist', key });
+  if (expiry !== undefined) operations.push(expireOperation(key, expiry));
+  if (options.has('PERSIST')) operations.push({ type: 'persist', key });
   return planAll(operations, ([old]) => old && expectValue(old));
 }
 

@@ -1,14 +1,15 @@
 /**
  * # Times to live
  *
- * The store only tracks a key's remaining time. Absolute times are converted with this server's wall clock when the
- * command is executed.
+ * A key's expiry is a remaining time. A point in time is converted to one with this server's wall clock, and is also kept
+ * as the key's deadline; see `spec/apps/storeTime.ts`.
  */
 import { MAX_TTL } from '../../spec/apps/storeMessages.ts';
+import type { Expiry } from '../../spec/apps/storeTime.ts';
 import type { Condition, StoreOperation } from '../store/machine/storeMessages.ts';
 import { ErrorReply, MAX_ECHOED_BYTES, NOT_AN_INTEGER } from './replies.ts';
 import { expectNumber, planOne, planTransaction, type RequestPlan } from './requestPlan.ts';
-import { type CommandWords, parseInteger, toToken } from './words.ts';
+import { type CommandWords, type Options, parseInteger, toToken } from './words.ts';
 
 interface TimeUnit {
   readonly name: string;
@@ -34,50 +35,42 @@ export const FOREVER = MAX_TTL + 1;
 const invalidTime = (command: Buffer | string, reason = ''): ErrorReply =>
   new ErrorReply(`ERR invalid expire time in '${`${command}`.toLowerCase()}' command${reason}`);
 
-/** Converts a time to milliseconds from now. The result is 0 or less if the time has passed. */
-export function ttlOf(
+/** The time to live of the result is 0 or less if the time has passed. */
+export function expiryOf(
   command: Buffer | string,
   time: bigint | undefined,
   unit: TimeUnit,
-): number | ErrorReply {
+): Expiry | ErrorReply {
   if (time === undefined) return NOT_AN_INTEGER;
   const ms = time * BigInt(unit.ms);
   const now = BigInt(Date.now());
   const deadline = unit.isAbsolute ? ms : ms + now;
   if ([ms, deadline].some((each) => each !== BigInt.asIntN(64, each))) return invalidTime(command);
   const ttl = Number(deadline - now);
-  return ttl > MAX_TTL ? invalidTime(command, ': a time to live is at most 100 years') : ttl;
+  if (ttl > MAX_TTL) return invalidTime(command, ': a time to live is at most 100 years');
+  return unit.isAbsolute ? { ttl, deadline: Number(deadline) } : { ttl };
 }
 
 /** A time that has passed deletes the key. */
-export const expireOperation = (key: Buffer, ttl: number): StoreOperation =>
-  ttl > 0 ? { type: 'expire', key, ttl } : { type: 'delete', key };
+export function expireOperation(key: Buffer, { ttl, deadline }: Expiry): StoreOperation {
+  if (ttl <= 0) return { type: 'delete', key };
+  return deadline === undefined
+    ? { type: 'expire', key, ttl }
+    : { type: 'expireAt', key, ttl, deadline };
+}
 
-/**
- * Parses the options of `SET` and `GETEX`: flags, and either a time or `alternativeFlag`. Returns `undefined` on a
- * syntax error. If an option is repeated, the last one wins.
- */
-export function parseSetOptions(
-  command: Buffer,
-  words: readonly Buffer[],
-  knownFlags: readonly string[],
-  alternativeFlag: string,
-):
-  | { readonly flags: ReadonlySet<string>; readonly ttl: number | ErrorReply | undefined }
-  | undefined {
-  const flags = new Set<string>();
-  let ttl: number | ErrorReply | undefined;
-  for (let i = 0; i < words.length; i++) {
-    const token = toToken(words[i]);
-    flags.add(token);
-    if (token === alternativeFlag || knownFlags.includes(token)) continue;
-    if (!Object.hasOwn(UNITS, token) || ++i === words.length) return undefined;
-    const time = parseInteger(words[i]);
-    const unit = UNITS[token as keyof typeof UNITS];
-    ttl = time !== undefined && time <= 0n ? invalidTime(command) : ttlOf(command, time, unit);
+export const EXPIRY_OPTIONS = Object.fromEntries(
+  Object.keys(UNITS).map((token) => [token, 1] as const),
+);
+
+/** The expiry that the options of `SET` or `GETEX` give, if any. */
+export function expiryIn(command: Buffer, options: Options): Expiry | ErrorReply | undefined {
+  for (const [token, unit] of Object.entries(UNITS)) {
+    if (!options.has(token)) continue;
+    const time = parseInteger(options.get(token));
+    return time !== undefined && time <= 0n ? invalidTime(command) : expiryOf(command, time, unit);
   }
-  const times = [...flags].filter((flag) => !knownFlags.includes(flag));
-  return times.length > 1 ? undefined : { flags, ttl };
+  return undefined;
 }
 
 /** The options of `EXPIRE`, as conditions on the current time to live. A key without one never expires. */
@@ -101,10 +94,10 @@ export function expire(
   const flags = new Set(words.map(toToken));
   if (flags.has('NX') && flags.size > 1) return incompatible('NX and XX, GT or LT');
   if (flags.has('GT') && flags.has('LT')) return incompatible('GT and LT');
-  const ttl = ttlOf(command, parseInteger(time), unit);
-  if (ttl instanceof ErrorReply) return ttl;
-  const conditions = [...flags].flatMap((flag) => CONDITIONS[flag]?.(key, ttl) ?? []);
-  return planTransaction({ conditions, operations: [expireOperation(key, ttl)] }, ([reply]) =>
+  const expiry = expiryOf(command, parseInteger(time), unit);
+  if (expiry instanceof ErrorReply) return expiry;
+  const conditions = [...flags].flatMap((flag) => CONDITIONS[flag]?.(key, expiry.ttl) ?? []);
+  return planTransaction({ conditions, operations: [expireOperation(key, expiry)] }, ([reply]) =>
     reply?.type === 'stored' || reply?.type === 'deleted' ? 1 : 0,
   );
 }

@@ -11,9 +11,9 @@ import { WORD_COST } from './requestReader.ts';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-async function serve({ login, ...settings } = {}) {
+async function serve({ login, version = LATEST_VERSION, ...settings } = {}) {
   const store = new LocalStore(login);
-  store.manage({ type: 'upgrade', version: LATEST_VERSION });
+  store.manage({ type: 'upgrade', version });
   const port = await memoryRedisPort(store.keys, settings);
   return { ...port, store, client: port.dial() };
 }
@@ -26,6 +26,60 @@ async function expectReplies([commands, replies, options]) {
 test.for(readTranscript(new URL('redisReplies.txt', import.meta.url)))(
   'as in Redis: %s',
   expectReplies,
+);
+
+const SYNTAX = '-ERR syntax error';
+
+// Redis 8.8 and Valkey 9.1 give these replies, where they have the command.
+test.for([
+  ['SET a 1 IFEQ 1; SET a 1 IFEQ "" GET; EXISTS a', '$-1 $-1 :0'],
+  ['SET a 1; SET a 2 ifeq 2; SET a 3 IFEQ 1; GET a', '+OK $-1 +OK $1 3'],
+  ['SET a 1; SET a 2 GET IFEQ 2; SET a 3 IFEQ 1 GET; GET a', '+OK $1 1 $1 1 $1 3'],
+  [
+    'SET a 1 IFNE ""; SET a 2 IFNE 1; SET a 3 IFNE 1 GET; SET a 4 IFNE 2; GET a',
+    '+OK $-1 $1 1 +OK $1 4',
+  ],
+  ['SET a 1 IFNE 1 EX 9; SET a 2 IFEQ 1 KEEPTTL; SET a 3 IFNE 1 KEEPTTL; TTL a', '+OK +OK +OK :9'],
+  ['SET a 1 EX 9; SET a 2 IFEQ 2; TTL a; SET a 2 IFEQ 1; TTL a', '+OK $-1 :9 +OK :-1'],
+  ['SET a 1; SET a 2 IFNE 1 PXAT 1; SET a 2 IFEQ 1 PXAT 1; GET a', '+OK $-1 +OK $-1'],
+  ['SET a NX; SET a 2 IFEQ NX; SET a 3 IFEQ 1 IFEQ 2', '+OK +OK +OK'],
+  ['SET a 1 NX IFEQ 1; SET a 1 XX IFNE 1; SET a 1 IFEQ 1 IFNE 2', `${SYNTAX} ${SYNTAX} ${SYNTAX}`],
+  ['SET a 1 IFEQ; GETEX a IFEQ 1', `${SYNTAX} ${SYNTAX}`],
+  ['SET a 1 IFEQ 2 EX 0', "-ERR invalid expire time in 'set' command"],
+  ['SET a 1; DELIFEQ a 2; DELIFEQ a 1; DELIFEQ a 1', '+OK :0 :1 :0'],
+  ['SET a 1; DELEX a IFEQ 2; DELEX a IFNE 1; DELEX a ifeq 1; DELEX a IFNE 1', '+OK :0 :0 :1 :0'],
+  ['MSET a 1 b 1; DELEX a IFNE 2; DELEX b; DELEX b', '+OK :1 :1 :0'],
+  [
+    'DELEX a x y; SET a 1; DELEX a x y',
+    ':0 +OK -ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE',
+  ],
+  [
+    'DELEX a IFEQ; DELEX a IFEQ 1 2; DELIFEQ a',
+    /^(-ERR wrong number .*'delex' command ){2}.*'delifeq'/,
+  ],
+  [
+    'MULTI; SET a 1 IFNE 1; SET a 2 IFEQ 2; DELEX a x; DELIFEQ a 1; EXEC',
+    /\*4 \+OK \$-1 -ERR .* :1$/,
+  ],
+  ['SET a 1; WATCH a; SET a 2 IFEQ 2; DELEX a IFNE 1; MULTI; EXEC', '+OK +OK $-1 :0 +OK *0'],
+])('a comparison: %s', expectReplies);
+
+test.for([5, LATEST_VERSION])(
+  'a store of version %d gets deadlines if it has them',
+  async (version) => {
+    const { store, client } = await serve({ version });
+    const at = Date.now() + 9_000;
+    await client.send('MSET c 1 d 1 e 1');
+    const commands = [
+      `SET a 1 PXAT ${at}; GET a; SET b 1 IFNE 1 PXAT ${at}; GETEX c PXAT ${at}; SET f 1 PX 9000`,
+      `MULTI; PEXPIREAT d ${at}; EXPIREAT e ${Math.floor(at / 1_000)} NX; EXEC; PTTL a`,
+    ];
+    expect(await client.send(commands.join('; '))).toBe(
+      '+OK $1 1 +OK $1 1 +OK +OK +QUEUED +QUEUED *2 :1 :1 :9000',
+    );
+    store.manage({ type: 'wallTick', from: 0, to: 1, seen: 0, wall: at + 1 });
+    expect(await client.send('DBSIZE; EXISTS f')).toBe(version === 5 ? ':6 :1' : ':1 :1');
+  },
 );
 
 const RELEASE = 'c3f8721cbb97f72bc19e972846bd7aaf91901658';
@@ -42,6 +96,7 @@ test.for([
   ['SELECT 1; WATCH a; SELECT 0; WATCH b; MULTI; EXEC', /EXECABORT/],
   ['MULTI; KEYS *; EXEC', /not allowed inside a transaction -EXECABORT/],
   ['SETEX a 1 v; SET a w KEEPTTL; PEXPIRE a 1 LT; PEXPIRE a 0 GT; PTTL a', '+OK +OK :1 :0 :1'],
+  ['SET a 1 IFEQ 1 XX; SET a 1 IFDEQ 1; DELEX a IFDNE 1', /^-ERR syntax(.*has no digests){2}/],
   ['SCAN 7', /invalid cursor/],
   ['SUBSCRIBE news', /no channels but/],
   [

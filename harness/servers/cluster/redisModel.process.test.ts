@@ -61,11 +61,13 @@ async function randomHistory(random) {
     }
   }
   client.close();
-  const events = store.changes.read({ prefix: '', since: 0 }).changes.map(({ revision, type, key }) => ({
-    type: 'executed',
-    step: 0,
-    change: { revision, type, key },
-  }));
+  const events = store.changes
+    .read({ prefix: '', since: 0 })
+    .changes.map(({ revision, type, key }) => ({
+      type: 'executed',
+      step: 0,
+      change: { revision, type, key },
+    }));
   return {
     login: 'password',
     limits: {},

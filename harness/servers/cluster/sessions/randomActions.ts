@@ -23,7 +23,8 @@ const GRAMMAR: Readonly<Record<string, string>> = {
   date: inUnits(DATES, 1_000),
   dateMs: inUnits(DATES, 1),
   expiry: 'EX $seconds|PX $ms|PX $ms|EXAT $date|PXAT $dateMs',
-  if: '||NX|XX',
+  if: '||NX|XX|$compare',
+  compare: 'IFEQ token|IFNE token',
   get: '|GET',
   when: '||NX|XX|GT|LT',
   amount: '2|3|-5|7|x|9223372036854775807',
@@ -35,7 +36,8 @@ const GRAMMAR: Readonly<Record<string, string>> = {
     'SET $key $value|SET $key $value|SET $key $value $if $get|SET $key $value $if $get $expiry'
     + '|SET $key $value $if $get KEEPTTL|SETEX $key $seconds $value|PSETEX $key $ms $value|GETSET $key $value'
     + '|SETNX $key $value|MSET $pairs|MSETNX $pairs|GETDEL $key|DEL $keys|UNLINK $keys|APPEND $key $value'
-    + '|INCR $key|INCR $key|DECR $key|INCRBY $key $amount|DECRBY $key $amount',
+    + '|INCR $key|INCR $key|DECR $key|INCRBY $key $amount|DECRBY $key $amount'
+    + '|DELEX $key $compare|DELIFEQ $key token',
   timer:
     'EXPIRE $key $seconds $when|PEXPIRE $key $ms $when|EXPIREAT $key $date $when|PEXPIREAT $key $dateMs $when'
     + '|PERSIST $key|GETEX $key $expiry|GETEX $key PERSIST|EVALSHA $script|SET $key token PX $ms;EVALSHA $script',

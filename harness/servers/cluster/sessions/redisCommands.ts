@@ -51,11 +51,17 @@ function ttlIn(options: readonly string[], now: number): number | undefined {
   return Number(options[options.indexOf(unit) + 1]) * scaleOf(unit) - originOf(unit, now);
 }
 
+/** Whether a value meets the option `IFEQ` or `IFNE`, if there is one. */
+function compares(value: string | null, options: readonly string[]): boolean {
+  const index = options.findIndex((word) => word === 'IFEQ' || word === 'IFNE');
+  return index < 0 || (value === options[index + 1]) === (options[index] === 'IFEQ');
+}
+
 const set: Command = ([key = '', value = '', ...options], now) => {
   if (options.includes('NX') && options.includes('XX')) return constant({ error: 'ERR syntax' });
   return writing([key], (store) => {
     const old = store.get(key);
-    const isSet = !options.includes(old === null ? 'XX' : 'NX');
+    const isSet = !options.includes(old === null ? 'XX' : 'NX') && compares(old, options);
     const ttl = options.includes('KEEPTTL') ? store.ttl(key) : (ttlIn(options, now) ?? NO_TTL);
     if (isSet && ttl > 0) store.set(key, value, ttl);
     else if (isSet) store.delete(key);
@@ -149,6 +155,12 @@ export const QUEUED_COMMANDS: Readonly<Record<string, Command>> = {
   }),
   DEL: remove,
   UNLINK: remove,
+  DELEX: onKey(writing, (store, key, options) =>
+    Number(compares(store.get(key), options) && store.delete(key)),
+  ),
+  DELIFEQ: onKey(writing, (store, key, [value]) =>
+    Number(store.get(key) === value && store.delete(key)),
+  ),
   APPEND: onKey(writing, (store, key, [value = '']) => store.append(key, value)),
   INCR: add(1n),
   INCRBY: add(1n),
