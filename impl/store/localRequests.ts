@@ -10,6 +10,7 @@ import {
   encodeManagement,
   type ManagementRequest,
 } from '../../spec/apps/storeMessages.ts';
+import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Clients } from '../network/clients.ts';
 import type { InProcessClient } from '../network/peers/inProcessClient.ts';
 import { readReply, requestMessage, setSeqno } from '../rsl/client/messages.ts';
@@ -45,6 +46,15 @@ export class LocalRequests {
     });
   }
 
+  get endPoint(): EndPoint {
+    return this.#client.endPoint;
+  }
+
+  /** Later requests have at least this sequence number. */
+  get nextSeqno(): number {
+    return this.#seqno + 1;
+  }
+
   /** True while a reply is outstanding. */
   get isBusy(): boolean {
     return this.#pending !== undefined;
@@ -58,7 +68,7 @@ export class LocalRequests {
   /** The same for any service. */
   sendBytes(request: Uint8Array): void {
     const message = requestMessage(request);
-    this.#seqno = Math.max(this.#seqno + 1, this.#firstSeqno);
+    this.#seqno = Math.max(this.nextSeqno, this.#firstSeqno);
     setSeqno(message, this.#seqno);
     this.#client.send(message);
   }

@@ -61,7 +61,7 @@ export class Readiness {
   /** True if the local store is up to date, as far as this server knows. */
   get isCurrent(): boolean {
     const replica = this.#replica();
-    if (replica === undefined || !this.#isServing || !this.#hasCaughtUp(replica)) return false;
+    if (replica === undefined || !this.#isServing || !this.hasCaughtUp(replica)) return false;
     // After a restart, the latest requests may be on disk only as votes.
     const { operationsComplete: next } = replica.executor;
     return next !== this.#recovered || !replica.acceptor.hasVotedFrom(next);
@@ -88,7 +88,7 @@ export class Readiness {
    */
   #watchLeader(replica: Replica): void {
     const now = monotonicClock();
-    const isIdle = !replica.leads && replica.election.waiting.isEmpty && this.#hasCaughtUp(replica);
+    const isIdle = !replica.leads && replica.election.waiting.isEmpty && this.hasCaughtUp(replica);
     this.#idleSince = isIdle ? (this.#idleSince ?? now) : undefined;
     if (now - (this.#idleSince ?? now) < SETUP_TIMEOUT_MS || this.#requests.isBusy) return;
     this.#idleSince = undefined;
@@ -96,7 +96,7 @@ export class Readiness {
   }
 
   /** Whether a quorum has sent heartbeats lately, and none of them was ahead of this replica. */
-  #hasCaughtUp({ constants, membership, executor, acceptor, retry }: Replica): boolean {
+  hasCaughtUp({ constants, membership, executor, acceptor, retry }: Replica): boolean {
     const now = monotonicClock();
     const { operationsComplete } = executor;
     const alive = [...this.#network.servers.reached]

@@ -12,6 +12,7 @@ function server(time = new StoreTime()) {
     time,
     leads: true,
     isLeaderGone: false,
+    isAwaited: false,
     ticks: 0,
     noOps: 0,
     expiredAt: undefined,
@@ -25,8 +26,10 @@ function server(time = new StoreTime()) {
       setTimeout(() => {
         const isApplied = time.tick(tick);
         const due = time.dueAfter(tick);
-        if (due !== undefined) state.expiredAt = performance.now();
-        if (due !== undefined) time.set(due, undefined);
+        if (due !== undefined) {
+          state.expiredAt = performance.now();
+          for (const table of [time, time.deadlines]) table.set(due, undefined);
+        }
         requests.isBusy = false;
         done(isApplied);
       }, 1);
@@ -36,6 +39,7 @@ function server(time = new StoreTime()) {
     store: () => ({ time }),
     leads: () => state.leads,
     isLeaderGone: () => state.isLeaderGone,
+    isAwaited: () => state.isAwaited,
   };
   const keeper = new Timekeeper(requests, context, systemTimers);
   const expire = (key, ttl) => {
@@ -43,7 +47,13 @@ function server(time = new StoreTime()) {
     keeper.check();
     return performance.now() + ttl;
   };
-  return Object.assign(state, { keeper, expire });
+  /** The key's timer is far longer, as after the store was down. */
+  const expireAt = (key, inMs) => {
+    time.deadlines.set(key, Date.now() + inMs);
+    expire(key, 1e9);
+    return performance.now() + inMs;
+  };
+  return Object.assign(state, { keeper, expire, expireAt });
 }
 
 test('a store without timers gets no ticks', () => {
@@ -135,6 +145,37 @@ test('keys that one tick leaves over expire without a pause', () => {
   vi.advanceTimersByTime(1_000);
   // The timers start after 20 ms, a key outlives its deadline, and each tick takes a millisecond.
   expect(leader.expiredAt - due).toBe(20 + 1 + 3);
+});
+
+test('keys expire just after their deadline, without a pause between ticks', () => {
+  const leader = server();
+  const [due] = [...'abc'].map((key) => leader.expireAt(key, 2_500));
+  vi.advanceTimersByTime(5_000);
+  expect([leader.expiredAt - due, leader.ticks]).toEqual([1 + 3, 3 + 3]);
+});
+
+test.for([
+  [false, 1_020 + 1],
+  [true, 500 + 1],
+])('after the wall clock jumps past a deadline, a request waits: %s', ([isAwaited, ms]) => {
+  const leader = server();
+  const start = performance.now();
+  leader.expireAt('k', 60_000);
+  vi.advanceTimersByTime(500);
+  vi.setSystemTime(Date.now() + 60_000);
+  leader.isAwaited = isAwaited;
+  if (isAwaited) leader.keeper.check();
+  vi.advanceTimersByTime(2_000);
+  expect(leader.expiredAt - start).toBe(ms);
+});
+
+test('a wall clock that is set back postpones a deadline, and causes no further ticks', () => {
+  const leader = server();
+  leader.expireAt('k', 2_000);
+  vi.advanceTimersByTime(1_500);
+  vi.setSystemTime(Date.now() - 60_000);
+  vi.advanceTimersByTime(8_000);
+  expect([leader.expiredAt, leader.ticks]).toEqual([undefined, 10]);
 });
 
 test('the timer of a waiter starts as soon as that of a key', () => {

@@ -4,7 +4,7 @@
  * The store's time advances only with *ticks*, requests in the log; see `spec/apps/storeTime.ts`. The leader's server
  * submits one when a timer is waiting to start, when a key is due to expire, before writes, and once a second. The
  * periodic tick limits how much a failover, a restart or a backup can extend a time to live. A store without timers
- * gets no ticks.
+ * gets no ticks. While a key has a deadline, ticks also carry this server's wall clock. The periodic one notices if that jumps.
  *
  * Replicas replace a leader only while a request is pending. So a follower submits a no-op if ticks stop.
  */
@@ -20,6 +20,8 @@ const MAX_TICK_INTERVAL_MS = 1_000;
 /** A follower submits a no-op after this long without a tick. */
 const TICK_TIMEOUT_MS = 2_000;
 
+const NEVER = Number.POSITIVE_INFINITY;
+
 export const TICK_SUBMITTED = new Tap<[from: number, to: number]>('tickSubmitted');
 
 export interface TimekeeperContext {
@@ -27,6 +29,8 @@ export interface TimekeeperContext {
   leads(): boolean;
   /** True if the leader's process is known to have exited. */
   isLeaderGone(): boolean;
+  /** True while requests wait for an overdue key to expire; see `deadlineHold.ts`. */
+  isAwaited(): boolean;
 }
 
 /** Maps this server's clock to the store's time. */
@@ -66,7 +70,7 @@ export class Timekeeper {
     const leads = isNeeded && this.#context.leads();
     if (!leads) this.#clock = undefined;
     if (leads || !isNeeded) this.#observed = undefined;
-    if (leads) this.#tickAt(time, nextTick(time));
+    if (leads) this.#tickAt(time, this.#context.isAwaited() ? time.now + 1 : nextTick(time));
     else if (isNeeded) this.#watchTicks(time.now);
   }
 
@@ -88,13 +92,16 @@ export class Timekeeper {
     if (this.#clock?.last !== time.now) this.#clock = { offset: time.now - now, last: time.now };
     const clock = this.#clock;
     const to = Math.floor(now + clock.offset);
-    if (to < due) {
-      if (shouldSchedule) this.#alarm.set(now + due - to);
+    const wall = time.deadlines.size > 0 ? Date.now() : undefined;
+    const waitMs = Math.min(due - to, wall === undefined ? NEVER : msToWallTick(time, to, wall));
+    if (waitMs > 0) {
+      if (shouldSchedule) this.#alarm.set(now + waitMs);
       return;
     }
     TICK_SUBMITTED.emit(time.now, to);
+    const tick = { from: time.now, to, seen: time.timersSet };
     this.#requests.submit(
-      { type: 'tick', from: time.now, to, seen: time.timersSet },
+      wall === undefined ? { type: 'tick', ...tick } : { type: 'wallTick', ...tick, wall },
       (isStored) => {
         if (isStored) clock.last = to;
         this.check();
@@ -125,4 +132,12 @@ function nextTick(time: StoreStateMachine['time']): number {
     now + MIN_TICK_INTERVAL_MS,
     isStarting ? now : Math.min(now + MAX_TICK_INTERVAL_MS, firstDeadline + 1),
   );
+}
+
+/** How long until a tick is due for the first deadline. This server's clocks show the store's time `to`, and `wall`. */
+function msToWallTick(time: StoreStateMachine['time'], to: number, wall: number): number {
+  const { firstDeadline } = time.deadlines;
+  // More keys were overdue than the last tick has removed.
+  const intervalMs = firstDeadline < time.wall ? 1 : MIN_TICK_INTERVAL_MS;
+  return Math.max(time.now + intervalMs - to, firstDeadline + 1 - wall);
 }

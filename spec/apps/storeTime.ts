@@ -15,14 +15,23 @@
  * it read its clock.
  *
  * **Guarantee.** A key does not expire until its time to live has elapsed since the request that set it was made. This
- * is measured by the leaders' monotonic clocks; a clock that runs 1 % slower measures 1 % less.
+ * is measured by the leaders' monotonic clocks; a clock that runs 1 % slower measures 1 % less. Only a deadline ends it sooner.
  *
  * A key that must be gone at a point in time, even if the store was down meanwhile, also has a *deadline*:
  *
  *     expireAt(k, t, d)                like expire(k, t), and k expires at the latest when the wall clock passes d
  *     wallTick(from, to, seen, wall)   a tick, at which the leader's wall clock showed `wall`
  *
- * Both are in milliseconds since 1970. A deadline is removed or replaced with the timer of its key.
+ * Both are in milliseconds since 1970. A deadline is removed or replaced with the timer of its key. Servers hold a client's
+ * request until ticks have expired all keys whose deadline was before its arrival.
+ *
+ * **Guarantee.** A request does not see a key whose deadline had passed, by the leader's wall clock, when the request was
+ * made, if the request that set the deadline was answered by then. The exceptions concern a request that a server keeps, to
+ * forward it or to propose it as the next leader:
+ *
+ * - A follower judges by its own wall clock, or by the latest tick if it is more than half a second ahead of the ticks.
+ * - Until it has executed the first deadline that the store ever had, it knows only those that it has voted for.
+ * - A leader that has been replaced, and has not noticed, lacks the deadlines that its successor has set.
  */
 
 import type { Bytes } from '../framework/bytes.ts';

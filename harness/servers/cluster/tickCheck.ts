@@ -2,7 +2,7 @@
  * # The store's time runs no faster than the servers' clocks
  *
  * `spec/apps/storeTime.ts` assumes this of every tick. Clients notice a tick that is too early only if a timer is
- * nearly due, so the ticks themselves are checked.
+ * nearly due, so the ticks themselves are checked. That includes each `wallTick`, whose wall clock may jump.
  */
 import { formatStepTime, formatTime } from '../../programs/causes.ts';
 import type { ProgramStep } from '../../programs/worldMessages.ts';

@@ -31,7 +31,13 @@ test('a backup with users is restored only into a service with users', () => {
 function start({ data, restored }: { data?: object; restored?: string } = {}) {
   const transport = {
     servers: { service: { serviceType: 'IronRSLStore', servers: [] }, others: [], reached: [] },
-    clients: { join: () => ({ send() {} }), deferNew() {}, admitDeferred() {}, useGate: vi.fn() },
+    clients: {
+      join: () => ({ send() {} }),
+      deferNew() {},
+      admitDeferred() {},
+      paceWith() {},
+      useGate: vi.fn(),
+    },
     announce: { versions() {}, starts: vi.fn() },
     send: vi.fn(),
     flush() {},

@@ -11,6 +11,7 @@ import type { Transport } from '../../network/transport.ts';
 import { distrustReason } from '../../rsl/distrust.ts';
 import type { Replica } from '../../rsl/replica.ts';
 import type { ServerExtension } from '../../server/serverSettings.ts';
+import { DeadlineHold } from '../../store/deadlineHold.ts';
 import { StoreGate } from '../../store/gate.ts';
 import { LocalRequests } from '../../store/localRequests.ts';
 import { StoreService, type StoreStateMachine } from '../../store/machine/store.ts';
@@ -76,7 +77,14 @@ function createExtension(
   const isTrusted = (): boolean => replica !== undefined && distrustReason(replica) === undefined;
   const servedStore = () => (readiness.isServing && isTrusted() ? store() : undefined);
   const currentStore = () => (readiness.isCurrent ? store() : undefined);
-  const timekeeper = new Timekeeper(requests, { store, leads, isLeaderGone }, systemTimers);
+  const hold = new DeadlineHold(requests, readiness, () => replica);
+  transport.clients.paceWith(hold);
+  const isAwaited = (): boolean => hold.isWaitingForTick;
+  const timekeeper = new Timekeeper(
+    requests,
+    { store, leads, isLeaderGone, isAwaited },
+    systemTimers,
+  );
   const watchers = new Watchers(transport, servedStore);
   const beforeWrite = (): void => timekeeper.beforeWrite();
   transport.clients.useGate(
@@ -94,10 +102,12 @@ function createExtension(
       setup.warn = print;
       upgrade.begin(print);
       readiness.check();
+      hold.check();
     },
     afterBatch() {
       upgrade.check();
       readiness.check();
+      hold.check();
       timekeeper.check();
       watchers.check();
     },

@@ -77,8 +77,9 @@ const THROTTLED = new Probe('replicaServer', 'a client with much data waits for 
 
 const RATIONED = new Probe('overload', 'a client waits because the leader has enough work');
 
-/** Delays the messages of some clients; see `impl/main/rsl/failurePacer.ts`. */
+/** Delays the messages of some clients; see `impl/main/rsl/failurePacer.ts` and `impl/store/deadlineHold.ts`. */
 export interface ClientTurns {
+  noteArrival?(messages: readonly Uint8Array[]): void;
   mustWait(packet: ReceivedPacket): boolean;
   enqueue(client: EndPoint, release: () => void): void;
   readonly isPacing: boolean;
@@ -88,6 +89,8 @@ interface QueuedFrame extends ReceivedPacket {
   readonly inbox: Inbox;
   /** True once it has been passed to the pacer. */
   isPaced: boolean;
+  /** True once it has waited in {@link ClientTurns}. */
+  hasWaited: boolean;
 }
 
 /** A peer with all its connections. */
@@ -222,8 +225,8 @@ export class Inboxes implements FlowControl {
   #pace(sender: Sender): void {
     const { first } = sender.frames;
     if (first === undefined || first.isPaced) return;
-    if (this.turns?.mustWait(first)) {
-      first.isPaced = true;
+    if (!first.hasWaited && this.turns?.mustWait(first)) {
+      first.hasWaited = true;
       this.#hold(sender);
       this.turns.enqueue(sender.src, () => this.#release(sender));
       this.onSaturated();
@@ -327,9 +330,10 @@ export class Inboxes implements FlowControl {
   /** Queues `frames`, and records the bytes buffered for the connection's incomplete frame. */
   put(inbox: Inbox, frames: readonly Uint8Array[], incomplete: number): void {
     const { sender } = inbox;
+    if (sender.role === 'client') this.turns?.noteArrival?.(frames);
     let cost = 0;
     for (const bytes of frames) {
-      sender.frames.push({ src: sender.src, bytes, inbox, isPaced: false });
+      sender.frames.push({ src: sender.src, bytes, inbox, isPaced: false, hasWaited: false });
       cost += bytes.length + FRAME_OVERHEAD;
     }
     this.#charge(sender, cost + incomplete - inbox.incomplete);
