@@ -60,7 +60,9 @@ test('a proof states its claim, and writes conditions that stand alone', async (
 
 test('a proof covers any number of hosts, and infers a missing invariant', async () => {
   const { code, stdout } = await prove('--wrong', 'weak');
-  expect(stdout).toMatch(/inferred invariants.*\n {2}[^\n]*ping\..*Not proved: other values of wrong\./s);
+  expect(stdout).toMatch(
+    /inferred invariants.*\n {2}[^\n]*ping\..*Not proved: other values of wrong\./s,
+  );
   expect(stdout).toMatch(/\nPROVED: echo, any number of hosts, wrong weak\.\n$/);
   expect(code).toBe(0);
 });

@@ -63,7 +63,8 @@ export const WEIGHTS = {
   order: [1, 1.05],
   equality: [1, 1.15],
   constant: [1.1, 1.1],
-  majority: [1.1, 1.1],
+  /** It is hard to show that a step keeps a fact about a size. */
+  size: [1.5, 1.5],
   unusual: [1.3, 1.3],
 } as const;
 
@@ -294,10 +295,11 @@ function ofCollection(
   const total = totalOf(member.type.roles);
   return [
     ...memberships,
+    // A quorum often explains another field. So these count as relevant even if a goal does not read the collection.
     ...sizesOf(text, type).flatMap((count) => [
-      comparison({ text: `2 * ${count}`, reads }, '>', total, WEIGHTS.majority),
-      comparison({ text: count, reads }, '===', total, WEIGHTS.unusual),
-      comparison({ text: count, reads }, '===', `${total} - 1`, WEIGHTS.unusual),
+      comparison({ text: `2 * ${count}`, reads: [] }, '>', total, WEIGHTS.size),
+      comparison({ text: count, reads: [] }, '===', total, WEIGHTS.size),
+      comparison({ text: count, reads: [] }, '===', `${total} - 1`, WEIGHTS.size),
     ]),
   ];
 }
