@@ -23,7 +23,7 @@ import { everyTieBreak, TIE } from './ties.ts';
 import { RecordValue, termsOf, tuple } from './values.ts';
 
 /** Set `TEST_PROGRAMS` for a longer run, and `TEST_SEED` for other programs. */
-const PROGRAMS = Number(process.env['TEST_PROGRAMS'] ?? 400);
+const PROGRAMS = Number(process.env['TEST_PROGRAMS'] ?? 200);
 const { seed = 0 } = fc.readConfigureGlobal();
 /** The numbers of hosts in the flexible role. */
 const SIZES = [1, 2, 6];

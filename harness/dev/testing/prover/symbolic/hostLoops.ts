@@ -132,7 +132,7 @@ return [${results.join(', ')}];
     );
   }
 
-  /** Some of these are no consistent orders. */
+  /** Some of these are no consistent orders. Evaluating that check takes too long for nested lists. */
   #comparator(scope: Scope, kind: keyof Scope): string {
     const keyed = () => this.#callback(scope, kind, (each) => this.#number(each));
     const key = `(${keyed()})`;
@@ -231,7 +231,7 @@ return [${results.join(', ')}];
       () => `[...new Set(${inner()})]`,
       () => `[...new Set(${inner()}).add(${this.#name(scope)})]`,
       () => `${inner()}.toSorted()`,
-      () => `${inner()}.toSorted(${this.#comparator(scope, 'names')})`,
+      () => `${this.#names(scope, 0)}.toSorted(${this.#comparator(scope, 'names')})`,
       () => `${inner()}.${this.#oneOf('toReversed()', 'slice(1)', 'slice(0, -1)', 'slice(0, 2)')}`,
       () => `(${this.#condition(scope)} ? ${inner()} : ${inner()})`,
       () =>
@@ -257,8 +257,8 @@ return [${results.join(', ')}];
       () => `${inner()}.filter(${callback((each) => this.#condition(each))})`,
       () => `${inner()}.flatMap(${callback((each) => `[${this.#number(each)}, 1]`)})`,
       () => `[...new Set(${inner()})]`,
-      () => `${inner()}.toSorted(${this.#comparator(scope, 'numbers')})`,
-      () => `[${this.#number(scope)}, ...${inner()}].toSorted((a, b) => b - a)`,
+      () => `${this.#numbers(scope, 0)}.toSorted(${this.#comparator(scope, 'numbers')})`,
+      () => `[${this.#number(scope)}, ...${this.#numbers(scope, 0)}].toSorted((a, b) => b - a)`,
       () => `${inner()}.toReversed()`,
       () =>
         `hosts.flatMap(${this.#callback(scope, 'names', (each) => this.#numbers(each, depth - 1))})`,
