@@ -34,7 +34,9 @@ const SHARES = new Map([
 ]);
 const BATCH_STEPS = 2_000;
 /** In a batch, the tables evaluate about this many facts. Each has the same part of them. */
-const BATCH_FACTS = 120_000_000;
+const BATCH_FACTS = { narrow: 120_000_000, wide: 60_000_000 };
+/** Beyond this many rows in all, only the tables with less than an equal part grow. */
+const MAX_ROWS = 600_000;
 const FIRST_BATCHES = 10;
 const MAX_BATCHES = 30;
 /** After a change of a host, this many pairs of old packets are read with it. */
@@ -92,8 +94,13 @@ export class Samples {
     if (this.#batches === MAX_BATCHES) return;
     this.#batches++;
     this.#novelty = 0;
+    const { tables } = this;
+    const facts = BATCH_FACTS[this.isWide ? 'wide' : 'narrow'] / tables.length;
+    const isFull = tables.reduce((sum, { size }) => sum + size, 0) > MAX_ROWS;
+    const growing = tables.filter(({ size }) => !isFull || size < MAX_ROWS / tables.length);
+    for (const table of tables) table.budget = 0;
     for (const { walk, share } of this.#walks) {
-      for (const table of this.tables) table.budget = (share * BATCH_FACTS) / this.tables.length;
+      for (const table of growing) table.budget = share * facts;
       walk.extend(share * BATCH_STEPS);
     }
   }
