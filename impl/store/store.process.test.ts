@@ -201,7 +201,7 @@ test('a new store serves every request at once', async () => {
   const store = await connect(service);
   await store.set('new', '', { ttl: 60_000 });
   expect(await store.ttl('new')).toBeLessThanOrEqual(60_000);
-  expect(store.client.storeVersion).toBe(LATEST_VERSION);
+  expect(await store.read('new')).toMatchObject({ revision: 1 });
 });
 
 describe.each(KIND_PAIRS)(

@@ -30,6 +30,7 @@ function fixture(version = LATEST_VERSION) {
       submit(request, options).then(resolve, reject),
     storeVersion: version,
     lacking: () => ['old'],
+    awaitsUpgradeTo: () => false,
   });
   return { store, machine, submit };
 }
@@ -185,4 +186,23 @@ test('a lock call that fails releases what it acquired', async () => {
   await expect(store.lock('lock')).rejects.toThrow('broken');
   await vi.advanceTimersByTimeAsync(0);
   expect(await store.holder('lock')).toBeUndefined();
+});
+
+test.for([
+  ['alone', 100, () => {}, 0],
+  ['before a read', 100, (store) => store.get('k'), 'ServersOutdatedError'],
+  ['before a write', 100, (store) => store.set('k', ''), 'ServersOutdatedError'],
+  ['in vain', 6_000, () => {}, 'ServersOutdatedError'],
+])('a new write that waits %s for an imminent upgrade', async ([, upgradeMs, later, expected]) => {
+  const { store, machine } = fixture(LATEST_VERSION - 1);
+  const { client } = store;
+  client.awaitsUpgradeTo = (version) => client.storeVersion < version;
+  setTimeout(() => {
+    machine.version = LATEST_VERSION;
+    client.storeVersion = LATEST_VERSION;
+  }, upgradeMs);
+  const result = store.deletePrefix('k').catch(({ name }) => name);
+  later(store);
+  await vi.runAllTimersAsync();
+  expect(await result).toBe(expected);
 });

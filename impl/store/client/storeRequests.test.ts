@@ -77,7 +77,7 @@ test('the requests of a client for a user have the rights of that user', async (
 
 test('a store with users that stays at version 1 can be connected to', async () => {
   const { client } = scriptedStore([{ type: 'invalid' }]);
-  const outdated = { ...client, storeVersion: 1, lacking: () => [] };
+  const outdated = { ...client, storeVersion: 1, lacking: () => [], awaitsUpgradeTo: () => false };
   const connect = vi.spyOn(RslClient, 'connect').mockResolvedValue(outdated);
   onTestFinished(() => connect.mockRestore());
   const store = await StoreClient.connect({ ...SERVICE, clients: [] });
