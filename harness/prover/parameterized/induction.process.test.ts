@@ -408,3 +408,15 @@ test("a ballot that is a multiple of the number of hosts plus an index is its ho
   const isLarge = ({ state, hosts }) => hosts.length > 2_000 && state.n * hosts.length > 0;
   expect(await prove(badIf(isLarge), { isBrief: true })).toMatchObject({ cause: 'solver' });
 });
+
+test('a maximum whose condition depends on it through a search is not summarized', async () => {
+  // From 6 hosts on, the loop stops raising `high` before the last index.
+  const isBad = ({ hosts }) => {
+    let high = 0;
+    for (const index of hosts.keys())
+      if (hosts.findIndex((_, other) => other === 0 && high < 4) === 0 && index > high)
+        high = index;
+    return high > 0 && high < hosts.length - 1;
+  };
+  expect((await prove(badIf(isBad))).message).toContain('iterations depend on each other');
+});
