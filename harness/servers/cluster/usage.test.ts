@@ -83,7 +83,7 @@ const UNUSED_OPTIONS = {
   comparestates: 'it only turns off a part of that check',
   compatible: 'it excludes data=; host campaigns have --compatible',
   overwrite: 'it would discard a trace that the checker needs',
-  storeversion: 'its only valid value is the default',
+  storeversion: 'it only delays an upgrade, as a server of the last release does',
 };
 
 /** `rsl-admin replace` prints `restored=` for a server that joins a restored service. */

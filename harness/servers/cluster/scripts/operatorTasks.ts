@@ -68,21 +68,26 @@ const AFTER_BACKUP_MS = 500;
 /** In a rolling restart, the time that servers and clients get to reconnect to one server before the next stops. */
 const RECONNECT_MS = 1_200;
 
-/** A rolling upgrade, in random order. Some servers are downgraded for a while, if their data format is unchanged. */
+/** A rolling upgrade, in random order. Some servers are downgraded for a while, if their data has no newer versions. */
 async function upgrade(runner: TaskRunner): Promise<void> {
   const { script, shell, cluster } = runner;
   const { cli, setup } = script;
-  const formatOf = (machine: string) => /"format":\s*(\d+)/.exec(cluster.manifestOf(machine))?.[1];
+  const versionsOf = (machine: string) =>
+    cluster
+      .manifestOf(machine)
+      .match(/"(?:format|requestsVersion)":\s*\d+/g)
+      ?.sort()
+      .join();
   const queue = shuffled(cluster.servers);
   for (const [machine, old] of queue) {
-    const format = formatOf(machine);
+    const versions = versionsOf(machine);
     if (old.cli === cli) continue;
     await runner.restartServer('upgrade', machine, { ...old, cli });
     await sleep(setup.calm ? RECONNECT_MS : randomBelow(1_500));
     if (setup.calm || randomBelow(4) > 0) continue;
-    // Stop it first: a running server may change the format at any time.
+    // Stop it first: a running server may raise them at any time.
     await shell.stop(machine);
-    if (format === formatOf(machine)) {
+    if (versions === versionsOf(machine)) {
       await runner.restartServer('downgrade', machine, old);
       queue.push([machine, old]);
     } else await runner.restartServer('restart', machine, { ...old, cli });
