@@ -57,22 +57,19 @@ const SENT_FOR = {
   grant: ['enrol'],
   set: ['each'],
   restore: ['bumpRevision'],
-  swap: ['read', 'revision'],
+  swap: ['read', 'revisionOf', 'revision'],
   cache: ['readRange', 'commits'],
   deletePrefix: ['deletePrefix'],
-  WATCH: ['revisionOf'],
-  PEXPIREAT: ['expireAt', 'wallTick'],
+  expireAt: ['expireAt', 'wallTick'],
 };
 
 test('clients use every request and condition of the store; add a new one to sessions/actions.ts', () => {
   const types = ACTIONS.flatMap((action) => [action, ...(action.conditions ?? [])]).map(
     ({ type }) => type,
   );
-  const indirect = [
-    ...types,
-    ...CALLS.map(({ op, library }) => library?.op ?? op),
-    ...SEQUENCES.flat(),
-  ].flatMap((name) => SENT_FOR[name] ?? []);
+  const indirect = [...types, ...CALLS.map(({ op, library }) => library?.op ?? op)].flatMap(
+    (name) => SENT_FOR[name] ?? [],
+  );
   const all = Object.keys({ ...REQUESTS, ...MANAGEMENT, ...CONDITIONS });
   expect(unused(all, [...types, ...indirect])).toEqual([]);
 });

@@ -34,7 +34,7 @@ export const IDLE_PREFIX = 'k/idle/';
  * requires its revision.
  */
 export const SETS = ['set', 'create', 'move', 'pair', 'swap'] as const;
-export const WRITES = [...SETS, 'delete', 'deletePrefix', 'expire', 'persist'] as const;
+export const WRITES = [...SETS, 'delete', 'deletePrefix', 'expire', 'expireAt', 'persist'] as const;
 export const READS = ['get', 'ttl', 'list', 'holder'] as const;
 /** `forge` sends a request that only servers or administrators may send. */
 const OPERATIONS = [

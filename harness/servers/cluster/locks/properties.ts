@@ -280,7 +280,9 @@ export const TIMELINESS: Properties = {
     for (const read of timeline.callsOf('get')) {
       const write = writeOf(timeline, read.key, read.reply);
       if (write?.ttl === undefined || !hasWritten(write)) continue;
-      const isExtended = timeline.callsOf('expire', 'persist').some(({ key }) => key === read.key);
+      const isExtended = timeline
+        .callsOf('expire', 'expireAt', 'persist')
+        .some(({ key }) => key === read.key);
       const due = write.end + SLOWEST * write.ttl + timeline.promptMs;
       if (!isExtended && read.start > due && timeline.isCalm(read.client, due))
         yield overdue(read, read.end, [write, read]);

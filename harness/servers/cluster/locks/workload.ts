@@ -323,7 +323,7 @@ const KEY_CALL = {
   ttls: [1, 50, 50, 200, 200, 600, 2_500, 20_000],
   /** These values are so long that a small limit omits them from their changes. */
   longShare: 0.3,
-  longBytes: 250,
+  longBytes: 650,
   /** Rare, because a write with an unknown result makes the history harder to check. */
   timeoutShare: 0.1,
   timeouts: [1, 5, 100],
@@ -343,13 +343,15 @@ function randomKeyCall(random: Random, keys: readonly string[]) {
     'swap',
     'deletePrefix',
     'expire',
+    'expireAt',
     'persist',
     'ttl',
     'list',
   ] as const;
   const op = random.happens(KEY_CALL.setShare) ? ('set' as const) : random.pick(others);
   const isTimed =
-    op === 'expire' || ((op === 'set' || op === 'create') && random.happens(KEY_CALL.ttlShare));
+    op.startsWith('expire')
+    || ((op === 'set' || op === 'create') && random.happens(KEY_CALL.ttlShare));
   return {
     op,
     key: random.pick(keys),

@@ -1,8 +1,8 @@
 /** # A lock client's use of a cache. It reports each state that the cache shows. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { StoreCache } from '../../../../impl/store/client/storeCache.ts';
 import type { StoreClient } from '../../../../impl/store/client/storeClient.ts';
-import { type CacheState, type LibraryCall, withoutPadding } from '../locks/calls.ts';
+import type { StoreEntry } from '../../../../impl/store/machine/storeMessages.ts';
+import { type LibraryCall, withoutPadding } from '../locks/calls.ts';
 import type { CallReporter } from './callReporter.ts';
 import { sleepUntil } from './script.ts';
 
@@ -18,9 +18,16 @@ export async function useCache(
   { key: prefix, id, holdMs = 0 }: LibraryCall,
   { store, reporter, healsAt, signal }: CacheUse,
 ): Promise<void> {
-  const cache = await store.cache({ prefix, signal });
-  const look = (caughtUpTo?: number) =>
-    reporter.record({ op: 'look', key: prefix, id, state: stateOf(cache, caughtUpTo) }, () => {});
+  using cache = await store.cache({ prefix, signal });
+  const look = async (caughtUpTo?: number): Promise<void> => {
+    const entries = cache.entries();
+    reporter.require(
+      cache.size === entries.length && entries.every(([key, value]) => cache.get(key) === value),
+      'the methods of a cache show one state',
+    );
+    const state = { revision: cache.revision, entries: entries.map(textOf), caughtUpTo };
+    await reporter.record({ op: 'look', key: prefix, id, state }, () => {});
+  };
   let isEnding = false;
   const follow = async (): Promise<void> => {
     for await (const _ of cache.updates()) await look();
@@ -44,14 +51,8 @@ export async function useCache(
     await (signal ? follow() : Promise.race([follow(), catchUpTwice()]));
   } finally {
     isEnding = true;
-    cache.close();
   }
 }
 
-const stateOf = (cache: StoreCache, caughtUpTo: number | undefined): CacheState => ({
-  revision: cache.revision,
-  caughtUpTo,
-  entries: cache
-    .entries()
-    .map(([key, value, revision = 0]) => [`${key}`, withoutPadding(`${value}`), revision]),
-});
+const textOf = ([key, value, revision = 0]: StoreEntry) =>
+  [`${key}`, withoutPadding(`${value}`), revision] as const;

@@ -43,8 +43,10 @@ const HOLDER_CHECK_MS = 50;
 const MAX_LATENESS_MS = 1_500;
 /** A client reads a key before and after a time to live of at most this. */
 const MAX_AWAITED_TTL_MS = 600;
+/** No jump of a wall clock reaches a deadline this far ahead. */
+const DISTANT_MS = 3_600_000;
 
-/** Privileged requests, which servers must reject. A `forge` call, the default case of `#execute`, sends one. */
+/** Privileged requests, which servers must reject. A `forge` call sends one. */
 const FORGED: Readonly<Record<string, string>> = {
   tick: encodeManagement({ type: 'tick', from: 0, to: 60_000, seen: 0 }),
   users: encodeManagement({ type: 'users', name: '' }),
@@ -203,7 +205,12 @@ class Client {
       case 'create':
         return store.compareAndSet(key, undefined, value, options);
       case 'swap':
-        return store.compareAndSet(key, await store.read(key, options), value, options);
+        return store.compareAndSet(key, await this.#revisionOf(call, signal), value, options);
+      case 'expireAt':
+        return store.execute(
+          { type: op, key, ttl: ttl ?? 1, deadline: Date.now() + DISTANT_MS },
+          options,
+        );
       case 'expire':
         return store.expire(key, ttl ?? 1, options);
       case 'move':
@@ -230,19 +237,26 @@ class Client {
         const users = new StoreUsers(this.#unrecorded.client);
         return access ? users.grant(user, key, access) : users.revoke(user, key);
       }
-      default: {
-        const reply = await this.#unrecorded.client.submit(
-          Buffer.from(FORGED[key] ?? '', 'latin1'),
-          { merging: {} },
-        );
-        const isRejected = decodeReply(latin1(reply))?.type === 'invalid';
-        return this.#reporter.require(
-          isRejected,
-          "the gate rejects a client's privileged request",
-          `The store executed "${key}".`,
-        );
-      }
+      default:
+        return this.#forge(key);
     }
+  }
+
+  /** Half of the calls read the value too. */
+  async #revisionOf({ key, id }: PlannedCall, signal?: AbortSignal) {
+    if (id % 2 === 0) return this.#store.read(key, { signal });
+    const revision = await this.#store.execute({ type: 'revisionOf', key }, { signal });
+    return revision === undefined ? undefined : { revision };
+  }
+
+  async #forge(name: string): Promise<void> {
+    const request = Buffer.from(FORGED[name] ?? '', 'latin1');
+    const reply = await this.#unrecorded.client.submit(request, { merging: {} });
+    this.#reporter.require(
+      decodeReply(latin1(reply))?.type === 'invalid',
+      "the gate rejects a client's privileged request",
+      `The store executed "${name}".`,
+    );
   }
 
   async #lock(call: PlannedCall, signal?: AbortSignal): Promise<void> {
@@ -274,7 +288,9 @@ class Client {
       if (call.isFencing) writing ??= write();
     }
     // Releasing a lost lock must not affect its next holder.
-    await this.#reporter.attempt({ op: 'release', key, id }, () => lock.release());
+    await this.#reporter.attempt({ op: 'release', key, id }, () =>
+      call.isFencing ? lock[Symbol.asyncDispose]() : lock.release(),
+    );
     this.#reporter.require(
       lost.reason instanceof LockLostError,
       'the signal of a released lock is aborted',
