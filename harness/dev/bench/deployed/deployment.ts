@@ -12,6 +12,8 @@ export interface Client {
   set(key: number, value: Buffer): Promise<unknown>;
   /** Writes in one transaction. Only for a system that single sets would take too long to fill. */
   setAll?(entries: readonly (readonly [key: number, value: Buffer])[]): Promise<unknown>;
+  /** Only for a system with ordered keys. */
+  deletePrefix?(prefix: string): Promise<unknown>;
   close(): void;
 }
 
@@ -53,7 +55,9 @@ const GOLDEN_RATIO_32 = 0x9e37_79b1;
 /** A permutation of the 32-bit integers, so that keys are not inserted in order and popular ones are not adjacent. */
 export const scramble = (key: number): number => Math.imul(key, GOLDEN_RATIO_32) >>> 0;
 
-export const keyName = (key: number): string => `registry/items/${scramble(key)}`;
+export const KEY_PREFIX = 'registry/items/';
+
+export const keyName = (key: number): string => `${KEY_PREFIX}${scramble(key)}`;
 
 /** Repeats an attempt until its result is truthy. */
 export async function waitFor<Result>(

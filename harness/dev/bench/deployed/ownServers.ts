@@ -103,6 +103,7 @@ export async function deployStore(settings: Settings = {}) {
       return {
         get: (key) => store.get(keyName(key)),
         set: (key, value) => store.set(keyName(key), value),
+        deletePrefix: (prefix) => store.deletePrefix(prefix),
         close: () => store.close(),
       };
     },

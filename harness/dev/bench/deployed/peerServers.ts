@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ConnectionOptions, connect, createSecureContext } from 'node:tls';
 import { Redis } from 'ioredis';
+import { prefixEnd } from '../../../../impl/store/client/storeClient.ts';
 import { freePorts } from '../../testing/serverProcess.ts';
 import { configureEtcd } from '../etcd.ts';
 import { field, readField } from '../etcdClient.ts';
@@ -28,7 +29,7 @@ const STATUS_TIMEOUT_MS = 500;
 const STATUS_PERIOD_MS = 100;
 /** Field numbers in etcd's messages. */
 const PUT = { key: 1, value: 2 };
-const RANGE = { key: 1, entries: 2, entryValue: 5 };
+const RANGE = { key: 1, end: 2, entries: 2, entryValue: 5 };
 const TRANSACTION = { success: 2, put: 2 };
 const STATUS = { header: 1, memberId: 2, leader: 4 };
 
@@ -86,6 +87,11 @@ function etcdClient(connection: GrpcConnection): Client {
     },
     set: (key, value) => connection.call('/etcdserverpb.KV/Put', put(key, value)),
     setAll: (entries) => connection.call('/etcdserverpb.KV/Txn', entries.map(operation)),
+    deletePrefix: (prefix) =>
+      connection.call('/etcdserverpb.KV/DeleteRange', [
+        field(RANGE.key, Buffer.from(prefix)),
+        field(RANGE.end, prefixEnd(prefix)),
+      ]),
     close: () => connection.close(),
   };
 }

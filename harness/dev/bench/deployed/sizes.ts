@@ -4,6 +4,7 @@ import type { Benchmark, BenchOptions, Row, Table } from '../benchmark.ts';
 import { summarise, summariseField } from '../stats.ts';
 import { type DataSet, DEFAULT_DATA, QUICK_KEYS } from './cluster.ts';
 import { COMPARED, Comparison, hashTables, stores } from './comparison.ts';
+import { KEY_PREFIX } from './deployment.ts';
 import { highestRate, MIX_A } from './rates.ts';
 import { SAMPLED_KEYS } from './workload.ts';
 
@@ -43,6 +44,21 @@ async function measureSizes(
   ];
 }
 
+/** The number in a key's name begins with each of these digits for a fortieth of the keys. */
+const RARE_DIGITS = [5, 6, 7, 8, 9];
+
+async function measureDeletion(systems: Comparison): Promise<Row> {
+  const times = systems.clusters.map((): number[] => []);
+  for (const digit of RARE_DIGITS) {
+    for (const [index, { workload }] of systems.clusters.entries()) {
+      const startedAt = performance.now();
+      await workload.client(0).deletePrefix?.(`${KEY_PREFIX}${digit}`);
+      times[index]?.push(performance.now() - startedAt);
+    }
+  }
+  return systems.row('deleting a fortieth of the keys by prefix, ms', times.map(summarise));
+}
+
 const SHARED = { ...COMPARED, parameters: 'KEYS,BYTES,RESTARTS' };
 
 export const DEPLOYED: Benchmark = {
@@ -73,7 +89,10 @@ export const DEPLOYED: Benchmark = {
     const tables: Table[] = [];
     for (const data of dataSetsOf(options, [DEFAULT_DATA, LARGE_DATA])) {
       const systems = await Comparison.start(await stores(options), data);
-      tables.push(systems.table(captionOf(data), await measureSizes(systems, options)));
+      const rows = [...(await measureSizes(systems, options))];
+      // A baseline may lack that request.
+      if (options.baselineRoot === undefined) rows.push(await measureDeletion(systems));
+      tables.push(systems.table(captionOf(data), rows));
       await systems.remove();
     }
     return tables;
