@@ -6,6 +6,7 @@ import { RslClient } from '../rsl/client/client.ts';
 import { ShtClient } from '../sht/client/client.ts';
 import { FirstConnections } from './firstConnections.ts';
 import { ServerClient } from './serverClient.ts';
+import { ServerLink } from './serverLink.ts';
 
 afterEach(() => vi.useRealTimers());
 
@@ -96,3 +97,35 @@ describe.each(Object.entries(CLIENTS))('%s', (_, connect) => {
     expect(connected).toHaveBeenCalled();
   });
 });
+
+test.for([
+  ['leads', (server) => server.sendHello({ health: { leads: 1 } }), 1],
+  ['is silent', (server) => server.sendHello(undefined), 1],
+  ['follows', (server) => server.sendHello({ health: { leads: 0 } }), 3],
+  ['refuses it', (server) => server.sendHello({ refusal: 'full' }), 3],
+  ['is down', (server) => server.stop(), 3],
+])(
+  'a brief client dials the others in time if the first server %s',
+  async ([state, prepare, atOnce]) => {
+    vi.useFakeTimers();
+    const [first, , third] = memoryServers();
+    prepare(first);
+    third.stop();
+    const stop = new AbortController();
+    const connected = vi.fn();
+    const options = { isBrief: true, signal: stop.signal, timers };
+    const connecting = RslClient.connect({ ...SERVICE, useSsl: false }, options);
+    connecting.then(connected, () => {});
+    const dialled = () => new Set(vi.mocked(ServerLink.prototype.dial).mock.contexts).size;
+    await vi.advanceTimersByTimeAsync(0);
+    expect(dialled()).toBe(atOnce);
+    expect(connected).toHaveBeenCalledTimes(['leads', 'follows'].includes(state) ? 1 : 0);
+    await vi.advanceTimersByTimeAsync(100);
+    expect(dialled()).toBe(3);
+    stop.abort();
+    await connecting.then(
+      (client) => client.close(),
+      () => {},
+    );
+  },
+);

@@ -156,12 +156,13 @@ export class ServerLink implements HandshakeListener {
   /** True if the server took signals when it last responded. */
   #takesSignals = false;
 
-  constructor(server: ServerIdentity, index: number, context: LinkContext) {
+  /** Dials at once, unless the link `isDeferred` until `dial` is called. */
+  constructor(server: ServerIdentity, index: number, context: LinkContext, isDeferred = false) {
     this.#server = server;
     this.#index = index;
     this.#context = context;
     this.hearsStrangers = context.hearsStrangers;
-    this.dial();
+    if (!isDeferred) this.dial();
     LINK_CREATED.emit(server.host, () => !this.#closed && this.connectionError !== undefined);
     BACKLOGS.emit(() => ({
       'unsent bytes': this.#outboxBytes + (this.#connection?.writer.backlog ?? 0),

@@ -55,7 +55,7 @@ const byteStore: StoreKind = {
   check: () => {},
   async connect(service, options) {
     const { StoreClient } = await import('../../../impl/store/client/storeClient.ts');
-    const client = await StoreClient.connect(service, options);
+    const client = await StoreClient.connect(service, { ...options, isBrief: true });
     return {
       get: (key) => client.get(key, options),
       set: (key, value) => client.set(key, value, options),
