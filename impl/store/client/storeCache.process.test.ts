@@ -1,3 +1,4 @@
+// @module-tag deep
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
