@@ -62,14 +62,28 @@ export function withSessions(
     if (workload.kinds.includes('pause') && at + length < base.healsAt && random.happens(0.3))
       faults.push({ kind: 'pause', program: `server${rounds.server + 1}`, at, for: length, by: 0 });
   }
+  const calls = base.setup.earlier ? rounds.calls.map(withoutNewCommands) : rounds.calls;
   // The model of sessions does not allow for a full store.
   const { storeBytes: _, ...limits } = base.setup.limits ?? {};
   return {
     ...base,
     faults,
     setup: { ...base.setup, limits },
-    calls: [...base.calls, ...rounds.calls].sort((a, b) => a.at - b.at),
+    calls: [...base.calls, ...calls].sort((a, b) => a.at - b.at),
   };
+}
+
+/** The commands and options that servers of the last release do not know. */
+const NEW_WORDS = ['DELEX', 'DELIFEQ', 'IFEQ', 'IFNE'];
+
+/** Replaces each such command by a read of its key. */
+function withoutNewCommands(call: ScheduledCall): ScheduledCall {
+  const { action } = call;
+  if (action === undefined || !('commands' in action)) return call;
+  const commands = action.commands.map((words) =>
+    words.some((word) => NEW_WORDS.includes(word)) ? ['GET', ...words.slice(1, 2)] : words,
+  );
+  return { ...call, action: { ...action, commands } };
 }
 
 class Rounds {
