@@ -14,7 +14,12 @@ import {
   RERUN_STEP_TIMEOUT_MS,
 } from '../simulator/supervision/stepTimeout.ts';
 import { formatWaiver } from '../simulator/waivers.ts';
-import { determinismViolation, findNondeterminism } from './behaviour/determinism.ts';
+import {
+  areSameRuns,
+  determinismViolation,
+  findNondeterminism,
+  findNondeterministicReplay,
+} from './behaviour/determinism.ts';
 import {
   type CampaignFailure,
   FAILURE_VERSION,
@@ -52,6 +57,11 @@ export interface BatchRequest extends SearchRequest {
   readonly shrinkSignal?: StopSignal;
   /** If set, the batch ends with the campaign's deep search of this number. */
   readonly deepSearch?: number | undefined;
+  /**
+   * If true, the batch runs only random behaviours, and reports only a mistake of the implementation. At any other
+   * violation it ends without a failure.
+   */
+  readonly isSmokeTest?: boolean | undefined;
   /** Called after each behaviour with the totals so far. */
   readonly onBehaviour?: (tally: CampaignTally) => void;
   /**
@@ -75,6 +85,9 @@ export interface BatchResult {
 
 /** Time limit for shrinking a counterexample. It is reached only on a very busy machine. */
 const MAX_SHRINK_SECONDS = 300;
+
+/** The boundaries that only an implementation can violate. */
+const IMPLEMENTATION_BOUNDARIES: readonly (string | undefined)[] = ['B0', 'B1', 'B2', 'B5'];
 
 /** The numeric fields of a tally. */
 const ZERO_COUNTS = {
@@ -127,7 +140,7 @@ export function runBatch(service: AnyCampaignService, request: BatchRequest): Ba
       resultWith([...failures, unshrunkFailure(service, testCase, outcome, true)]),
     );
     onShrink?.(outcome.seen.steps);
-    const failure = shrinkFailure(service, testCase, request, outcome.violation);
+    const failure = shrinkFailure(service, testCase, request, outcome);
     onShrink?.(0);
     if (failure !== undefined) failures.push(failure);
     request.onInterim?.(resultWith(failures));
@@ -146,10 +159,13 @@ export function runBatch(service: AnyCampaignService, request: BatchRequest): Ba
     if (lone !== undefined) addLoneHost(tally, lone.outcome);
     request.onBehaviour?.(tally);
     if (request.planned?.length) feedback.push(failed ? undefined : outcome.feedback);
+    const isOfImplementation = IMPLEMENTATION_BOUNDARIES.includes(outcome.violation?.boundary);
+    if (failed && request.isSmokeTest && !isOfImplementation) break;
     if (failed && endsWith(decisive)) return resultWith(failures);
     if (!failed && cells !== undefined && cells.length > 0)
       reached.push({ shape: testCase, cells });
   }
+  if (request.isSmokeTest) return resultWith(failures);
   const { deepSearch: index } = request;
   for (const result of searchExtremes(service, request, tally))
     if (result.failed && endsWith(result)) return resultWith(failures);
@@ -206,19 +222,22 @@ const unshrunkFailure = (
 
 /**
  * Shrinks a failing test case to a minimal failure. Returns `undefined` if a step had timed out only because the
- * machine was busy.
+ * machine was busy. `first` is the outcome with which the search has found it.
+ *
+ * Only a deterministic violation counts. The long behaviour runs twice, and many times only if those runs differ. The
+ * counterexample is always replayed many times, which is cheap once it is short.
  */
 function shrinkFailure(
   service: AnyCampaignService,
   testCase: TestCase<unknown>,
   { onShrink, stepTimeoutMs: searchTimeoutMs, ...request }: BatchRequest,
-  violation: BoundaryViolation | undefined,
+  first: BehaviourOutcome,
 ): CampaignFailure | undefined {
   const { config, plan } = testCase;
   const behaviours = service.behaviours(config);
   const signal = request.shrinkSignal ?? request.signal;
   const stepTimeoutMs = searchTimeoutMs && Math.min(searchTimeoutMs, RERUN_STEP_TIMEOUT_MS);
-  const wasEndless = isTerminationClause(violation?.clause);
+  const wasEndless = isTerminationClause(first.violation?.clause);
   const heartbeat = heartbeatOf(signal);
   const { name, level, programs } = service;
   const common = { version: FAILURE_VERSION, service: name, level, config, plan } as const;
@@ -227,32 +246,39 @@ function shrinkFailure(
     const shrunk = programs.shrink(testCase, { signal: limit, lasting: heartbeat, onShrink });
     return { ...common, world: programs.world, ...shrunk };
   }
-  // The search records no schedule, so the behaviour is run again. Only a deterministic violation can be shrunk.
-  const outcome = behaviours.run(plan, {
-    schedule: true,
-    signal: heartbeat,
-    stepTimeoutMs,
-  });
+  // The search records no schedule, so the behaviour is run again.
+  const options = { digest: true, signal: heartbeat, stepTimeoutMs };
+  const outcome = behaviours.run(plan, { ...options, schedule: true });
   const { violation: found, schedule, seen, end } = outcome;
   if (wasEndless && found === undefined) return undefined;
-  const difference = wasEndless ? undefined : findNondeterminism(behaviours, plan, heartbeat);
-  if (difference !== undefined || found === undefined || schedule === undefined) {
-    const nondeterminism =
-      difference ?? determinismViolation('two runs were not the same, but more runs were');
-    return { ...common, refusal: nondeterminism, length: seen.steps };
+  const nondeterministic = (refusal: CampaignFailure['refusal'] | undefined) =>
+    refusal && { ...common, refusal, length: seen.steps };
+  const checkPlan = () =>
+    wasEndless ? undefined : nondeterministic(findNondeterminism(behaviours, plan, heartbeat));
+  if (found === undefined || schedule === undefined) {
+    const unrepeated = determinismViolation('two runs were not the same, but more runs were');
+    return checkPlan() ?? nondeterministic(unrepeated);
   }
   // The violation is a single step from an arbitrary state, so only the configuration can be simplified.
   if (end === 'violatedFromArbitraryState') {
-    return { ...common, foundIn: config, ...simplestStep(service, testCase, found), length: 1 };
+    const step = { ...common, foundIn: config, length: 1 };
+    return checkPlan() ?? { ...step, ...simplestStep(service, testCase, found) };
   }
+  const other = first.digest === '' && !wasEndless ? behaviours.run(plan, options) : first;
+  const isSuspect = !areSameRuns(outcome, other) || behaviours.impurity?.() !== undefined;
+  const difference = isSuspect ? checkPlan() : undefined;
+  if (difference !== undefined) return difference;
   const stoppable = withLimits(service, config, outcome, { signal, stepTimeoutMs });
   const limit = timeLimit(MAX_SHRINK_SECONDS, signal);
   const shrunk = shrinkAll(stoppable, testCase, schedule, found, limit, onShrink);
   const final = shrunk.outcome.violation;
   // A schedule cannot always reproduce the violation that the plan led to. Fall back to the plan alone.
-  if (final === undefined) {
-    return unshrunkFailure(service, testCase, outcome, signal?.aborted === true);
-  }
+  if (final === undefined)
+    return checkPlan() ?? unshrunkFailure(service, testCase, outcome, signal?.aborted === true);
+  const replayDifference = isTerminationClause(final.clause)
+    ? undefined
+    : findNondeterministicReplay(service.behaviours(shrunk.config), shrunk.schedule, heartbeat);
+  if (replayDifference !== undefined) return nondeterministic(replayDifference);
   return {
     ...common,
     config: shrunk.config,

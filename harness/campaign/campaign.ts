@@ -66,6 +66,8 @@ export interface CampaignRequest {
   readonly hasProbes?: boolean | undefined;
   /** True if batches also search for deep violations. */
   readonly searchesDeep?: boolean | undefined;
+  /** True for the few behaviours that precede the exploration; see `phases/conduct.ts`. */
+  readonly isSmokeTest?: boolean | undefined;
   /** Cuts behaviours short once they stop reaching rare states. */
   readonly guided?: boolean | undefined;
 }
@@ -203,6 +205,7 @@ class BatchPlanner {
       runs: Math.min(this.#batchSize, this.#runs - index * this.#batchSize),
       ...(index === 0 && request.batch !== undefined && { repeatsFirst: true }),
       ...(deepSearch !== undefined && { deepSearch }),
+      ...(request.isSmokeTest && { isSmokeTest: true }),
     };
     const runPlan = async (plan: BatchPlan): Promise<BatchResult> =>
       plan.runs === 0 ? { tally: emptyTally(), failure: undefined } : run({ ...job, ...plan });

@@ -89,6 +89,7 @@ export class TestCampaign {
     const task = conductCampaign(
       { service, request, serviceOf },
       {
+        smokeTest: (first) => this.#smokeTest(first),
         explore: () => this.#explore(),
         run: (remaining) => {
           runBehaviours(remaining);
@@ -127,6 +128,10 @@ export class TestCampaign {
       { ...this.request, seed, runs, searchesDeep },
       isDone,
     );
+    this.#addRandom(result, { seed, runs });
+  }
+
+  #addRandom(result: BatchResult, { seed, runs }: Pick<CampaignRequest, 'seed' | 'runs'>): void {
     // The hint keeps `runs` after a deep search or a long behaviour, since fewer might have neither.
     const { failure } = result;
     const isDeep = failure !== undefined && (!isPlanned(failure) || 'counting' in failure.plan);
@@ -152,6 +157,12 @@ export class TestCampaign {
     const gaps = [...unchecked, ...missedGoals(optionalGoals), ...notes];
     const keys = gaps.map(({ text }) => text.replace(/\d+ \w+| \(.*/gs, ''));
     this.#warnOnce(keys, this.#formatUnchecked(formatGaps(gaps)));
+  }
+
+  #smokeTest(request: CampaignRequest): CampaignResult {
+    const result = runInThisThread(this.service, request);
+    if (result.failure !== undefined) this.#addRandom(result, request);
+    return this.#resultOf(this.#tally);
   }
 
   #explore(): ExplorationResult {

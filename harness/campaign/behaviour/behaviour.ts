@@ -66,6 +66,8 @@ export interface Behaviours {
     plan: Plan,
     signal: BehaviourRunOptions['signal'],
   ): CampaignFailure['refusal'] | undefined;
+  /** Reports a function of the description that the runs so far have shown to be impure. */
+  impurity?(): CampaignFailure['refusal'] | undefined;
   /** Runs events that the caller chooses. */
   drive?(driver: Driver, options?: BehaviourRunOptions): BehaviourOutcome;
 }
@@ -210,8 +212,9 @@ function createBehaviours<State, Message, Ghost, Spec, Payload, P extends SimPac
       );
       const outcome = perform(options, simulate, isObserved);
       if (isObserved || outcome.violation === undefined) return outcome;
-      // That run skipped some comparisons, so the first wrong step may be an earlier one.
-      const exactOutcome = perform({ ...options, coverage: undefined }, simulate);
+      // That run skipped some comparisons, so the first wrong step may be an earlier one. The digest spares the
+      // determinism check a run.
+      const exactOutcome = perform({ ...options, coverage: undefined, digest: true }, simulate);
       return exactOutcome.violation === undefined ? outcome : exactOutcome;
     },
     replay: (schedule, options = {}) => perform(options, (run) => run.replay(schedule)),

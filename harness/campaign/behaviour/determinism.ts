@@ -8,27 +8,53 @@
 import type { TranscriptStep } from '../../record/transcript.ts';
 import type { Plan } from '../../simulator/faults/plan.ts';
 import type { Behaviours } from './behaviour.ts';
+import type { BehaviourRunOptions } from './behaviourRun.ts';
 import type { CampaignFailure } from './failure.ts';
+import type { BehaviourOutcome } from './outcome.ts';
+import type { Schedule } from './schedule.ts';
 
 /** A nondeterministic system may produce the same result a few times, so a behaviour is repeated often. */
 const MAX_REPEATS = 10;
 /** The approximate total of steps over all repetitions. Long behaviours are repeated less often. */
 const STEP_BUDGET = 20_000;
 
+type Signal = BehaviourRunOptions['signal'];
+type Run = (options: BehaviourRunOptions) => BehaviourOutcome;
+
 /** Reports where two runs of a plan diverge. Returns `undefined` if all runs are identical. */
 export function findNondeterminism(
   behaviours: Behaviours,
   plan: Plan,
-  signal?: Pick<AbortSignal, 'aborted'>,
+  signal?: Signal,
 ): CampaignFailure['refusal'] | undefined {
   if (behaviours.difference) return behaviours.difference(plan, signal);
-  const { digest, seen } = behaviours.run(plan, { digest: true, signal });
-  const repeats = Math.max(1, Math.min(MAX_REPEATS, Math.floor(STEP_BUDGET / (seen.steps + 1))));
-  const differs = (): boolean => behaviours.run(plan, { digest: true, signal }).digest !== digest;
+  const difference = compareRuns((options) => behaviours.run(plan, { ...options, signal }));
+  return behaviours.impurity?.() ?? difference;
+}
+
+/** Like {@link findNondeterminism}, for the replays of a schedule. */
+export function findNondeterministicReplay(
+  behaviours: Behaviours,
+  schedule: Schedule,
+  signal?: Signal,
+): CampaignFailure['refusal'] | undefined {
+  const difference = compareRuns((options) => behaviours.replay(schedule, { ...options, signal }));
+  return behaviours.impurity?.() ?? difference;
+}
+
+/** The digest covers only steps and packets, so a state that differs shows only in the violation. */
+export const areSameRuns = (one: BehaviourOutcome, other: BehaviourOutcome): boolean =>
+  one.digest === other.digest && one.violation?.clause === other.violation?.clause;
+
+function compareRuns(run: Run): CampaignFailure['refusal'] | undefined {
+  const outcome = run({ digest: true });
+  const affordable = Math.floor(STEP_BUDGET / (outcome.seen.steps + 1));
+  const repeats = Math.max(1, Math.min(MAX_REPEATS, affordable));
+  const differs = (): boolean => !areSameRuns(run({ digest: true }), outcome);
   if (!Array.from({ length: repeats }).some(differs)) return undefined;
-  const first = runAndFormat(behaviours, plan, signal);
-  for (let run = 0; run < repeats; run++) {
-    const other = runAndFormat(behaviours, plan, signal);
+  const first = runAndFormat(run);
+  for (let count = 0; count < repeats; count++) {
+    const other = runAndFormat(run);
     const step = first.findIndex((line, index) => line !== other[index]);
     if (step >= 0)
       return determinismViolation(
@@ -63,12 +89,8 @@ export function determinismViolationWith(
   return { boundary: 'determinism', clause, message };
 }
 
-const runAndFormat = (
-  behaviours: Behaviours,
-  plan: Plan,
-  signal: Pick<AbortSignal, 'aborted'> | undefined,
-): readonly string[] =>
-  behaviours.run(plan, { transcript: true, signal }).transcript.map(formatStep);
+const runAndFormat = (run: Run): readonly string[] =>
+  run({ transcript: true }).transcript.map(formatStep);
 
 const formatStep = ({ host, action, clock, received, sent, spec }: TranscriptStep): string =>
   [

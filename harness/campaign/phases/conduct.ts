@@ -1,9 +1,10 @@
 /**
  * # The phases of a campaign
  *
- * A campaign replays the failures in its corpus, explores the shortest behaviours, runs random ones in turn with deep
- * searches, and confirms the failures that it has found. The command and the checks in tests share these steps, and
- * differ only in their runner. A *companion* is another campaign that runs alongside: see `turns.ts`.
+ * A campaign replays the failures in its corpus, smoke-tests an implementation, explores the shortest behaviours, runs
+ * random ones in turn with deep searches, and confirms the failures that it has found. The command and the checks in
+ * tests share these steps, and differ only in their runner. A *companion* is another campaign that runs alongside: see
+ * `turns.ts`.
  */
 import { UsageError } from '../../../impl/support/usageError.ts';
 import { emptyTally } from '../batch.ts';
@@ -28,6 +29,8 @@ export interface CampaignSubject {
 }
 
 export interface PhaseRunner {
+  /** Runs a request with `isSmokeTest`. Its behaviours count only if one of them fails. */
+  smokeTest(request: CampaignRequest): MaybePromise<CampaignResult>;
   explore(request: CampaignRequest): MaybePromise<ExplorationResult>;
   /** Runs the random behaviours. */
   run(request: CampaignRequest): MaybePromise<CombinedResult>;
@@ -53,6 +56,9 @@ const EXPLORE_TIME_SHARE = 0.25;
 
 /** If the explorer's finding cannot be replayed, this many random behaviours look for one that can. */
 const RUNS_AFTER_FINDING = 100;
+
+/** Most mistakes of an implementation show in this many behaviours, which cost a fraction of the exploration. */
+const SMOKE_TEST_RUNS = 10;
 
 /** Returns the request and the result that decide the verdict. The request is a companion's if that has failed. */
 export function* conductCampaign(
@@ -81,6 +87,13 @@ function* exploreAndRun(
   runner: PhaseRunner,
 ): Task<CombinedResult> {
   const startedAt = performance.now();
+  if (needsSmokeTest(service, request)) {
+    const runs = Math.min(request.runs ?? SMOKE_TEST_RUNS, SMOKE_TEST_RUNS);
+    const seconds = request.seconds && EXPLORE_TIME_SHARE * request.seconds;
+    const smokeTest = { ...request, runs, seconds, jobs: 1, isSmokeTest: true };
+    const result = yield* awaited(runner.smokeTest(smokeTest));
+    if (result.failure !== undefined) return result;
+  }
   const exploration = yield* awaited(runner.explore(request));
   const { explored, failure, exploredViolation, impurity, error, abortedBy } = exploration;
   const elapsed = (performance.now() - startedAt) / 1_000;
@@ -118,6 +131,18 @@ function* exploreAndRun(
     : { ...EMPTY_RESULT, seconds: elapsed };
   return { ...result, explored, failure, others: failuresIn(result) };
 }
+
+/**
+ * The exploration runs only the protocol, so the first random behaviours of an implementation precede it. Only the
+ * descriptions with a deep search are explored. A property of fast-check supplies its one behaviour itself, and an
+ * implementation need not follow a wrong rule.
+ */
+const needsSmokeTest = (service: AnyCampaignService, request: CampaignRequest): boolean =>
+  service.level === 'impl'
+  && service.searchDeep !== undefined
+  && !request.keepGoing
+  && request.runs !== 1
+  && request.options.settings?.['wrong'] === undefined;
 
 const ABORTED = {
   hang: 'the first exploration hung, because a function of the description does not return in some state',

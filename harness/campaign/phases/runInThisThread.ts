@@ -26,7 +26,8 @@ export function runInThisThread(
     seed,
     runs = service.runs,
     searchesDeep,
-  }: Pick<CampaignRequest, 'options' | 'seed' | 'runs' | 'searchesDeep'>,
+    isSmokeTest,
+  }: Pick<CampaignRequest, 'options' | 'seed' | 'runs' | 'searchesDeep' | 'isSmokeTest'>,
   isDone?: (tally: CampaignTally) => boolean,
 ): BatchResult {
   const isOfPrograms = service.programs !== undefined;
@@ -45,6 +46,7 @@ export function runInThisThread(
       runs: Math.min(batchSize, runs - index * batchSize),
       repeatsFirst: isOfPrograms,
       deepSearch: searchesDeep ? deepSearchOf(index) : undefined,
+      isSmokeTest,
       signal,
       ...(isDone && { onBehaviour }),
     });

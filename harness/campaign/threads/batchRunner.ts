@@ -23,6 +23,7 @@ export interface BatchJob
     | 'aimed'
     | 'repeatsFirst'
     | 'deepSearch'
+    | 'isSmokeTest'
   > {
   /** The name of a built-in system, or the absolute path of a user's module. */
   readonly system: string;

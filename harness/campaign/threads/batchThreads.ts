@@ -1,5 +1,5 @@
 /** # Runs batches on this machine, one thread per batch */
-import { MessageChannel } from 'node:worker_threads';
+import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import { UsageError } from '../../../impl/support/usageError.ts';
 import { RERUN_STEP_TIMEOUT_MS, STEP_TIMEOUT_MS } from '../../simulator/supervision/stepTimeout.ts';
 import { Watchdog } from '../../simulator/supervision/watchdog.ts';
@@ -14,7 +14,7 @@ import type {
 import type { BatchWorkerJob } from './batchWorker.ts';
 import { LiveCounts } from './liveCounts.ts';
 import { sharedData } from './sharedData.ts';
-import { takeThread } from './spareThread.ts';
+import { keepThread, takeThread } from './spareThread.ts';
 import { StopFlag } from './stopFlag.ts';
 import type { ThreadPool } from './threadPool.ts';
 
@@ -48,12 +48,17 @@ type BatchThread = ThreadPool<BatchWorkerJob, BatchResult>;
  */
 export class SharedThreads {
   readonly #filename: string;
+  readonly #keptFor: string | undefined;
   readonly #started: BatchThread[] = [];
   readonly #idle: BatchThread[] = [];
   readonly #runners = new Set<BatchRunner>();
 
-  /** The default export of the module `entry` runs a {@link BatchWorkerJob}. */
-  constructor(entry: URL) {
+  /**
+   * The default export of the module `entry` runs a {@link BatchWorkerJob}. With `keptFor`, a thread is passed on to the
+   * next phase of that system's campaign.
+   */
+  constructor(entry: URL, keptFor?: string) {
+    this.#keptFor = keptFor;
     this.#filename = entry.href;
   }
 
@@ -78,8 +83,13 @@ export class SharedThreads {
   async leave(runner: BatchRunner): Promise<void> {
     this.#runners.delete(runner);
     if (this.#runners.size > 0) return;
-    this.#idle.length = 0;
-    await Promise.all(this.#started.splice(0).map((thread) => thread.destroy()));
+    const [idle] = this.#idle.splice(0);
+    const threads = new Set(this.#started.splice(0));
+    if (this.#keptFor !== undefined && idle !== undefined) {
+      keepThread(this.#keptFor, idle);
+      threads.delete(idle);
+    }
+    await Promise.all([...threads].map((thread) => thread.destroy()));
   }
 }
 
@@ -181,10 +191,11 @@ export class BatchThreads implements BatchRunner {
     const watchdog = new Watchdog(counts);
     const { port1: results, port2: interim } = new MessageChannel();
     let latest: BatchResult = { tally: emptyTally(), failure: undefined };
-    results.on('message', (result: BatchResult) => {
+    const onResult = (result: BatchResult): void => {
       latest = result;
       if (result.failure !== undefined) onInterim?.(result.failure);
-    });
+    };
+    results.on('message', onResult);
     let interruptedAt: number | undefined;
     const timer = setInterval(() => {
       // Starting a thread and loading the system may be slow, but is not a hang.
@@ -210,6 +221,9 @@ export class BatchThreads implements BatchRunner {
       return undefined;
     } finally {
       clearInterval(timer);
+      // The final result may have overtaken them.
+      for (let next = receiveMessageOnPort(results); next; next = receiveMessageOnPort(results))
+        onResult(next.message);
       results.close();
     }
   }

@@ -27,9 +27,13 @@ interface RunContext {
   readonly onInterim: CampaignHooks['onInterim'];
 }
 
+const SHRINKING_NOTE = 'Found a violation; confirming and shrinking it:';
+
 export function threadedRunner(context: RunContext): PhaseRunner {
   const { service, queue, showsProgress, note, onFailure } = context;
   return {
+    smokeTest: (request) =>
+      runWithProgress(request, { ...context, queue: undefined, corpus: undefined }),
     explore: (request) =>
       service.programs
         ? preparePrograms(service.programs, request, showsProgress)
@@ -47,7 +51,8 @@ export function threadedRunner(context: RunContext): PhaseRunner {
 
 async function runWithProgress(request: CampaignRequest, context: RunContext) {
   const progress = campaignProgress(request, context);
-  const pool = new SharedThreads(BATCH_THREAD);
+  const pool = new SharedThreads(BATCH_THREAD, request.isSmokeTest ? request.module : undefined);
+  let hasAnnounced = false;
   try {
     const hooks: CampaignHooks = {
       onProgress: progress.update,
@@ -55,7 +60,13 @@ async function runWithProgress(request: CampaignRequest, context: RunContext) {
         progress.countFailure();
         context.onFailure(failure);
       },
-      onInterim: context.onInterim,
+      onInterim(failure) {
+        context.onInterim?.(failure);
+        // Shrinking often takes ten times as long as the search, and the clause may be all that the user needs.
+        if (context.showsProgress && !hasAnnounced)
+          progress.log(terminalText(`${SHRINKING_NOTE}\n${failure.refusal.message}`));
+        hasAnnounced = true;
+      },
       // The first signal stops the campaign, which still reports its results.
       signal: stopSignal(),
       runnerFor: (stop, threads) =>
@@ -105,7 +116,12 @@ function campaignProgress(request: CampaignRequest, { showsProgress, corpus, que
       progress.update(runs === undefined ? seconds() : tally.behaviours, status);
     }
   };
-  return { update, countFailure: () => violations++, stop: () => progress.stop() };
+  return {
+    update,
+    log: progress.log,
+    countFailure: () => violations++,
+    stop: () => progress.stop(),
+  };
 }
 
 /**

@@ -107,6 +107,22 @@ test('a campaign accepts a module, and its failure replays after files are moved
   expect(repaired).toMatchObject({ code: 0, stderr: '' });
 });
 
+test.each([
+  ['the implementation is printed before it is shrunk, without an exploration', -1, 'B1'],
+  ['the protocol is left to the exploration', 1, 'B3'],
+])('a mistake of %s', async (_, increment, boundary) => {
+  const implementation = `implementation: {
+    create: () => ({ round: 0, receive() {}, act() { this.round += ${increment}; return 'pass'; } }),
+    state: ({ round }) => ({ round }),
+  },`;
+  write('hosts.mjs', ring().replace('spec: {', `${implementation} spec: {`));
+  const { stdout, stderr } = await ironfleet('campaign', './hosts.mjs', '--seed', '1', '--verbose');
+  const isOfHosts = boundary === 'B1';
+  expect(stdout).toContain(`REFUSED at ${boundary}`);
+  expect(/explored/i.test(stdout)).toBe(!isOfHosts);
+  expect(/^Found a violation.*\nB1 .*\n {2}✗ /m.test(stderr)).toBe(isOfHosts);
+});
+
 test('replaying a failure whose module is missing suggests --system', async () => {
   write('gone.mjs', ring());
   await ironfleet('campaign', './gone.mjs', '--seed', '1', '--jobs', '1');

@@ -1,10 +1,7 @@
 /** # Behaviours that report an impure function as a violation of determinism */
 import { SystemViolation } from '../../../refinement/framework/violation.ts';
 import type { Behaviours } from '../../campaign/behaviour/behaviour.ts';
-import {
-  determinismViolationWith,
-  findNondeterminism,
-} from '../../campaign/behaviour/determinism.ts';
+import { determinismViolationWith } from '../../campaign/behaviour/determinism.ts';
 import { endOf } from '../../campaign/behaviour/outcome.ts';
 import type { PurityCheck } from '../compile/purityCheck.ts';
 
@@ -21,11 +18,7 @@ export function withPurityCheck(behaviours: Behaviours, purity: PurityCheck): Be
   return {
     ...behaviours,
     run,
-    difference(plan, signal) {
-      const mismatch = findNondeterminism({ ...behaviours, run }, plan, signal);
-      return purity.violation === undefined
-        ? mismatch
-        : determinismViolationWith([], purity.violation);
-    },
+    impurity: () =>
+      purity.violation === undefined ? undefined : determinismViolationWith([], purity.violation),
   };
 }

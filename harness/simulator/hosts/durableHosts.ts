@@ -73,6 +73,12 @@ const REPLAYED_LOG = 'replaying its log, before the new snapshot replaces that';
 
 const NEW_SNAPSHOT = 'a snapshot has replaced its log';
 
+/**
+ * The clusters whose disks were readable throughout their set-up. It is the same in every behaviour, and reading its
+ * copies would take as long as a dozen steps.
+ */
+const CHECKED_SET_UPS = new Set<string>();
+
 export class DurableHosts<Impl extends DurableHost> implements Machines {
   readonly goals: MachineGoals = emptyMachineGoals();
   readonly disks: DiskSettings;
@@ -111,13 +117,19 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
     this.#monitor = monitor;
     this.#clocks = names.map(() => 0);
     this.#crashes = names.map(() => []);
+    const setUp = JSON.stringify([names, disks]);
+    const isNew = !CHECKED_SET_UPS.has(setUp);
     this.#machines = names.map((name, host) => {
       const create = (storage: Storage) => monitor.create(host, storage);
-      return new SimulatedMachine(name, create, () => this.#checkUnsent(host), this.goals, disks);
+      const onWrite = () => this.#checkUnsent(host);
+      return new SimulatedMachine(name, create, onWrite, this.goals, disks, isNew);
     });
     for (const [host, machine] of this.#machines.entries()) {
       for (const other of this.#machines.slice(host + 1)) machine.exchangeHellos(other);
+      machine.endSetUp();
     }
+    if (this.#machines.every(({ unreadable }) => unreadable === undefined))
+      CHECKED_SET_UPS.add(setUp);
   }
 
   hostAt(host: number): Impl {

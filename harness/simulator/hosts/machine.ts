@@ -147,8 +147,8 @@ export class SimulatedMachine<Impl extends DurableHost> {
   stopped: MachineFault['kind'] | undefined;
   /** The error, if a power cut before a flush of the folder would have left files that cannot be read. */
   unreadable: unknown;
-  /** Independent of the plan, so that a replay reads the same copies. */
-  readonly #trialRandom = new Random(0);
+  /** Independent of the plan, so that a replay reads the same copies. Undefined during a set-up that is not checked. */
+  #trialRandom: Random | undefined;
   readonly #name: EndPoint;
   readonly #create: (storage: Storage) => Impl;
   readonly #onWrite: () => void;
@@ -179,14 +179,19 @@ export class SimulatedMachine<Impl extends DurableHost> {
   /** The latest fault's seed, which decides what survives a power cut. */
   #seed = 0;
 
-  /** `onWrite` is called before the host writes a record in a step. */
+  /**
+   * `onWrite` is called before the host writes a record in a step. Without `checksSetUp`, no copy of the disk is read
+   * until {@link endSetUp}.
+   */
   constructor(
     name: EndPoint,
     create: (storage: Storage) => Impl,
     onWrite: () => void,
     goals: MachineGoals,
     settings: DiskSettings = {},
+    checksSetUp = true,
   ) {
+    if (checksSetUp) this.#trialRandom = new Random(0);
     this.#settings = settings;
     this.#name = name;
     this.#create = create;
@@ -201,6 +206,11 @@ export class SimulatedMachine<Impl extends DurableHost> {
   exchangeHellos(other: SimulatedMachine<Impl>): void {
     this.#peers.receiveIds(other.#name, other.#peers.knownIds);
     other.#peers.receiveIds(this.#name, this.#peers.knownIds);
+  }
+
+  /** From now on the machine behaves the same, whether or not its set-up was checked. */
+  endSetUp(): void {
+    this.#trialRandom = new Random(0);
   }
 
   /**
@@ -340,7 +350,7 @@ export class SimulatedMachine<Impl extends DurableHost> {
   /** An exception here would count as a failure of the disk, so it is kept for later. */
   #readBeforeFolderFlush(): void {
     try {
-      checkUnflushedFolder(this.#disk, this.#identity, this.#trialRandom);
+      if (this.#trialRandom) checkUnflushedFolder(this.#disk, this.#identity, this.#trialRandom);
     } catch (error) {
       this.unreadable ??= error;
     }
