@@ -26,6 +26,7 @@ export const QUICK_COMMANDS = new Map<string, LoadCommand>([
   ['explore', () => import('./check/explore.ts')],
   ['prove', () => import('./check/prove.ts')],
   ['replay', () => import('./results/replay.ts')],
+  ['page', () => import('./results/page.ts')],
   ['check-trace', () => import('./results/checkTrace.ts')],
   ['kv', loadStores],
   ['sht', loadStores],

@@ -1,6 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import {
   cpSync,
+  existsSync,
   mkdirSync,
   readFileSync,
   rmSync,
@@ -13,6 +14,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { ROOT } from '../dev/testing/pages.ts';
 import { perTestFolder } from '../dev/testing/testFolder.ts';
 import { requireCurrentBuild } from './staleBuild.ts';
+import { ARCHIVE_PATH } from './start/archiveFile.ts';
 
 const root = perTestFolder();
 const HOST = join(root, 'protocol/host.ts');
@@ -33,6 +35,7 @@ beforeEach(() => {
     'package.json',
     'dist/harness/dev/build/writeSources.js',
     'dist/harness/commands/staleBuild.js',
+    'dist/harness/commands/start/archiveFile.js',
     'dist/impl/support/usageError.js',
   ])
     cpSync(join(ROOT, file), join(root, file));
@@ -70,6 +73,14 @@ test('an edit that was compiled and then undone is noticed', () => {
   compile();
   edit(false);
   expect(check).toThrow('the last build did not finish');
+});
+
+test('a build of other sources removes the archive, in case it does not finish', () => {
+  const archive = join(root, 'dist', ARCHIVE_PATH);
+  writeFileSync(archive, '');
+  edit(true);
+  build();
+  expect(existsSync(archive)).toBe(false);
 });
 
 test('a clone needs the record of its sources, and a package does not', () => {

@@ -11,6 +11,7 @@
 import { parentPort, Worker, workerData } from 'node:worker_threads';
 import { exitCodeOf, type StopSignal, stopSignal } from '../../impl/server/stopSignals.ts';
 import { UsageError } from '../../impl/support/usageError.ts';
+import { moduleArchive } from '../campaign/threads/archive.ts';
 import type { TrialMessage } from '../registry/trial.ts';
 
 /** A request to stop, which the command must poll. */
@@ -21,9 +22,6 @@ const REPORT_TIMEOUT_MS = 10_000;
 
 /** The interval between checks for a hung command. */
 const HANG_CHECK_MS = 250;
-
-/** If this module is part of a bundle, the executable chooses the same bundle for the worker. */
-const WORKER_ENTRY = import.meta.url.endsWith('Bundle.js') ? '../cli.js' : '../main.js';
 
 const STREAMS = ['stdout', 'stderr'] as const;
 type StreamName = (typeof STREAMS)[number];
@@ -128,7 +126,8 @@ async function supervise({
   };
   const counts = new LiveCounts();
   const data: ThreadData = { stop: stop.shared, live: counts.shared, columns };
-  const thread = new Worker(new URL(WORKER_ENTRY, import.meta.url), {
+  const entry = moduleArchive() ? '../cli.js' : '../main.js';
+  const thread = new Worker(new URL(entry, import.meta.url), {
     argv: process.argv.slice(2),
     workerData: data,
   });

@@ -2,10 +2,11 @@
  * # Importing a user's TypeScript
  *
  * tsx supports more syntax than Node's built-in loader, and the paths of tsconfig.json. But it adds half to the
- * harness's start-up time. So a module that imports no other file of the user's is compiled with esbuild alone.
+ * harness's start-up time. So modules whose imports Node can resolve are compiled with esbuild alone.
  */
 import { readFileSync, realpathSync } from 'node:fs';
 import { createRequire, registerHooks } from 'node:module';
+import { dirname, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 
@@ -32,11 +33,20 @@ const USER_TYPESCRIPT = /^file:(?!.*\/node_modules\/).*\.ts$/;
 /** Imports that Node can load by itself. */
 const JAVASCRIPT_IMPORT = /^(?:node:|(?:ironfleet|fast-check)(?:\/|$))/;
 
+/** Imports of the user's other files that Node can resolve. */
+const TYPESCRIPT_IMPORT = /^\.\.?\/[^?#%]*\.m?ts$/;
+
 /** Code that may load other files at run time. A match in a string costs only time. */
 const DYNAMIC_IMPORT = /\bimport\(|\bimport\.meta\.resolve\b|[rR]equire\b/;
 
+interface Translation {
+  readonly code: string;
+  /** The TypeScript files that it imports. */
+  readonly imports: readonly string[];
+}
+
 /** Compiles one file to JavaScript. Returns `undefined` if it needs tsx, or has an error, which tsx then reports. */
-async function translateAlone(file: string): Promise<string | undefined> {
+async function translateAlone(file: string): Promise<Translation | undefined> {
   // An `import` would first scan the package for its exports.
   const { build }: typeof import('esbuild') = createRequire(import.meta.url)('esbuild');
   try {
@@ -53,12 +63,15 @@ async function translateAlone(file: string): Promise<string | undefined> {
       sourcemap: 'inline',
       sourcesContent: false,
     });
-    for (const { path } of Object.values(metafile.outputs).flatMap(({ imports }) => imports)) {
-      if (!JAVASCRIPT_IMPORT.test(path)) return undefined;
+    const imports: string[] = [];
+    for (const { path } of Object.values(metafile.outputs).flatMap((output) => output.imports)) {
+      if (TYPESCRIPT_IMPORT.test(path)) imports.push(realpathSync(resolve(dirname(file), path)));
+      else if (!JAVASCRIPT_IMPORT.test(path)) return undefined;
       // Throws if the name is only an alias in tsconfig.json.
-      createRequire(file).resolve(path);
+      else createRequire(file).resolve(path);
     }
-    return outputFiles.map(({ text }) => text).find((code) => !DYNAMIC_IMPORT.test(code));
+    const code = outputFiles[0]?.text;
+    return code === undefined || DYNAMIC_IMPORT.test(code) ? undefined : { code, imports };
   } catch {
     return undefined;
   }
@@ -68,11 +81,23 @@ async function translateAlone(file: string): Promise<string | undefined> {
  * Like {@link translateAlone}, but threads that this one starts later reuse the result, unless the file has changed.
  * So they need not start the compiler.
  */
-export async function translateOnce(path: string): Promise<string | undefined> {
-  const file = realpathSync(path);
+async function translateOnce(file: string): Promise<Translation | undefined> {
   const key = `ironfleet has translated ${file}\n${readFileSync(file, 'utf8')}`;
   if (getEnvironmentData(key) === undefined) setEnvironmentData(key, [await translateAlone(file)]);
-  return (getEnvironmentData(key) as readonly (string | undefined)[])[0];
+  return (getEnvironmentData(key) as readonly (Translation | undefined)[])[0];
+}
+
+/** Returns the code of a module and of all that it imports, by URL, or `undefined` if one of them needs tsx. */
+export async function translateAll(path: string): Promise<ReadonlyMap<string, string> | undefined> {
+  const files = new Set([realpathSync(path)]);
+  const codes = new Map<string, string>();
+  for (const file of files) {
+    const translation = await translateOnce(file);
+    if (translation === undefined) return undefined;
+    codes.set(pathToFileURL(file).href, translation.code);
+    for (const imported of translation.imports) files.add(imported);
+  }
+  return codes;
 }
 
 const MODEL_ENTRY = new URL('../models/defineSystem.js', import.meta.url).href;
@@ -101,20 +126,29 @@ function importModelEntry(source: string): string | undefined {
   return `${blanked}\nimport${names}from${JSON.stringify(MODEL_ENTRY)};`;
 }
 
-const translatedFiles = new Set<string>();
+/** The code of the modules that need no tsx, by URL. */
+const translated = new Map<string, string>();
 
-/** Makes this file importable: compiles it alone if possible, and otherwise calls {@link enableTypeScript}. */
+/** Makes this file importable: compiles it with esbuild if possible, and otherwise calls {@link enableTypeScript}. */
 export async function enableTypeScriptFor(path: string): Promise<void> {
-  const file = realpathSync(path);
-  if (isLoaderRegistered || translatedFiles.has(file)) return;
-  const translated = await translateOnce(file);
-  if (translated === undefined) return enableTypeScript();
-  const model = importsThisPackage(file) ? importModelEntry(translated) : undefined;
+  if (isLoaderRegistered || translated.has(pathToFileURL(realpathSync(path)).href)) return;
+  const codes = await translateAll(path);
+  if (codes === undefined) return enableTypeScript();
+  const hasHooks = translated.size > 0;
+  for (const [url, code] of codes) {
+    const model = importsThisPackage(fileURLToPath(url)) ? importModelEntry(code) : undefined;
+    translated.set(url, model ?? code);
+  }
   // Hooks and source maps slow down module loading.
-  await (model === undefined ? import('../index.ts') : import('../models/defineSystem.ts'));
-  translatedFiles.add(file);
+  await import('../models/defineSystem.ts');
+  if (hasHooks) return;
   process.setSourceMapsEnabled(true);
-  const { href } = pathToFileURL(file);
-  const module = { format: 'module', source: model ?? translated, shortCircuit: true };
-  registerHooks({ load: (url, context, next) => (url === href ? module : next(url, context)) });
+  registerHooks({
+    load(url, context, next) {
+      const source = translated.get(url);
+      return source === undefined
+        ? next(url, context)
+        : { format: 'module', source, shortCircuit: true };
+    },
+  });
 }

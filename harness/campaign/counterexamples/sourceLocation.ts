@@ -7,7 +7,7 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { Session } from 'node:inspector';
-import { dirname, join, relative, sep } from 'node:path';
+import { dirname, isAbsolute, join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { withSlashes } from '../../../impl/support/slashes.ts';
 import { handlerOfAction } from '../../../protocol/framework/described/names.ts';
@@ -18,6 +18,7 @@ import {
 import type { Violation } from '../../../spec/framework/verdict.ts';
 import { isOfClass } from '../../simulator/isOfClass.ts';
 import { isTerminationClause } from '../../simulator/supervision/stepTimeout.ts';
+import { moduleArchive } from '../threads/archive.ts';
 
 /** A module's source. */
 export interface Source {
@@ -197,10 +198,22 @@ export function loadedSources(service: string): readonly Source[] {
     const isBuiltIn = project === thisPackage;
     if (!isBuiltIn && file.includes(`${sep}node_modules${sep}`)) return [];
     const source = sourceFile(project, file);
-    const lines = readFileSync(source, 'utf8').split('\n');
-    const path = withSlashes(relative(project, source));
+    if (source === undefined) return [];
+    const path = withSlashes(source.slice(project.length).replace(/^[\\/]/, ''));
     if (isBuiltIn && MISTAKES.test(path)) return [];
-    return [{ path, isBuiltIn, isOwn: !isBuiltIn || path.split('/').includes(folder), lines }];
+    let lines: readonly string[] | undefined;
+    return [
+      {
+        path,
+        isBuiltIn,
+        isOwn: !isBuiltIn || path.split('/').includes(folder),
+        // Most searches end in the user's files.
+        get lines() {
+          lines ??= readFileSync(source, 'utf8').split('\n');
+          return lines;
+        },
+      },
+    ];
   });
   const rank = ({ path, isBuiltIn, isOwn }: Source): number => {
     const [level = ''] = path.split('/');
@@ -210,35 +223,49 @@ export function loadedSources(service: string): readonly Source[] {
     if (!isOwn && SERVICE_FOLDER.test(path)) return 2 * LEVELS.length;
     return LEVELS.indexOf(level) + (isOwn ? 0 : LEVELS.length);
   };
-  return sources.sort((a, b) => rank(a) - rank(b) || (a.path < b.path ? -1 : 1));
+  return sources
+    .map((source) => ({ source, rank: rank(source) }))
+    .sort((a, b) => a.rank - b.rank || (a.source.path < b.source.path ? -1 : 1))
+    .map(({ source }) => source);
 }
 
-/** Lists the loaded modules, using the inspector. */
+const CODE_FILE = /\.[cm]?[jt]sx?$/;
+
 function loadedFiles(): readonly string[] {
-  const files = new Set<string>();
+  const urls = [...(moduleArchive()?.loaded ?? parsedScripts())];
+  const files = urls.map((url) => (url.startsWith('file:') ? fileURLToPath(url) : url));
+  return [...new Set(files.filter((file) => isAbsolute(file) && CODE_FILE.test(file)))];
+}
+
+/** The inspector hashes every script that it lists. */
+function parsedScripts(): readonly string[] {
+  const urls: string[] = [];
   const session = new Session();
   session.connect();
-  session.on('Debugger.scriptParsed', ({ params: { url } }) => {
-    const file = url.startsWith('file:') ? fileURLToPath(url) : url;
-    if (existsSync(file)) files.add(file);
-  });
+  session.on('Debugger.scriptParsed', ({ params }) => urls.push(params.url));
   session.post('Debugger.enable');
   session.disconnect();
-  return [...files];
+  return urls;
 }
+
+const projects = new Map<string, string | undefined>();
 
 /** The nearest folder with a package.json. */
 function projectOf(file: string): string | undefined {
   const folder = dirname(file);
   if (folder === file) return undefined;
-  return existsSync(join(folder, 'package.json')) ? folder : projectOf(folder);
+  if (!projects.has(folder))
+    projects.set(folder, existsSync(join(folder, 'package.json')) ? folder : projectOf(folder));
+  return projects.get(folder);
 }
 
-/** Returns the TypeScript source of a compiled file if it is in a conventional location, otherwise the file itself. */
-function sourceFile(project: string, file: string): string {
-  const [folder, ...rest] = relative(project, file).split(sep);
-  if (folder !== 'dist') return file;
-  const typescript = rest.join(sep).replace(/\.js$/, '.ts');
-  const candidates = [join(project, typescript), join(project, 'src', typescript)];
-  return candidates.find(existsSync) ?? file;
+/**
+ * Returns the TypeScript source of a compiled file if it is in a conventional location, otherwise the file itself if
+ * that exists.
+ */
+function sourceFile(project: string, file: string): string | undefined {
+  const dist = `${project}${sep}dist${sep}`;
+  const typescript = file.slice(dist.length).replace(/\.js$/, '.ts');
+  const folders = file.startsWith(dist) ? [project, `${project}${sep}src`] : [];
+  return [...folders.map((folder) => folder + sep + typescript), file].find(existsSync);
 }

@@ -6,6 +6,7 @@
  */
 import type { Worker } from 'node:worker_threads';
 import { Piscina } from 'piscina';
+import { moduleArchive, type PoolTask } from './archive.ts';
 import { unwrapResult } from './threadResult.ts';
 
 interface PoolOptions {
@@ -16,13 +17,21 @@ interface PoolOptions {
   readonly workerData?: unknown;
 }
 
-export class ThreadPool<Job, Result> extends Piscina<Job, Result> {
+type RunOptions = NonNullable<Parameters<Piscina['run']>[1]>;
+
+export class ThreadPool<Job, Result> extends Piscina<Job | PoolTask, Result> {
+  readonly #entry: Omit<PoolTask, 'job'>;
   /** For each thread, a promise that resolves when it has loaded its modules or exited. */
   readonly #loaded = new Map<Worker, Promise<void>>();
 
-  constructor({ threads, ...options }: PoolOptions) {
+  constructor({ threads, filename, name = 'default', workerData }: PoolOptions) {
+    const { poolThread } = moduleArchive() ?? {};
+    const entry = poolThread
+      ? { filename: poolThread, argv: [filename, name] }
+      : { filename, name };
     // By default an idle thread blocks in `Atomics.wait`, where it can miss a wake-up and keep the process from exiting.
-    super({ ...options, minThreads: threads, maxThreads: threads, atomics: 'disabled' });
+    super({ ...entry, workerData, minThreads: threads, maxThreads: threads, atomics: 'disabled' });
+    this.#entry = { filename, name };
     this.#watchNew();
     // A thread that exits early is replaced right after this event.
     this.on('workerDestroy', () => queueMicrotask(() => this.#watchNew()));
@@ -40,8 +49,14 @@ export class ThreadPool<Job, Result> extends Piscina<Job, Result> {
   }
 
   /** Rethrows a UsageError that the thread threw. */
-  override async run(...args: Parameters<Piscina<Job, Result>['run']>): Promise<Result> {
-    return unwrapResult(await super.run(...args));
+  override async run(job: Job, options: RunOptions = {}): Promise<Result> {
+    const archive = moduleArchive();
+    if (archive === undefined) return unwrapResult(await super.run(job, options));
+    // The job may change V8's flags.
+    archive.saveCode();
+    const { filename, name, ...others } = options;
+    const entry = { filename: filename ?? this.#entry.filename, name: name ?? this.#entry.name };
+    return unwrapResult(await super.run({ ...entry, job }, others));
   }
 
   override async destroy(): Promise<void> {

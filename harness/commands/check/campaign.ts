@@ -98,13 +98,14 @@ export function register(program: Command): void {
     .option('--json', 'print the result as one line of JSON')
     .addHelpText('after', HELP)
     .action(async (system: string | undefined, options: CampaignCommandOptions) => {
-      const { campaignCommand } = await import('./campaignCommand.ts');
-      const { campaignAll } = await import('./campaignAll.ts');
-      const { onceCommand } = await import('./onceCommand.ts');
-      if (options.once) process.exitCode = await onceCommand(system, options.seed);
-      else if (system === undefined) process.exitCode = await campaignAll(options);
-      else process.exitCode = await campaignCommand(system, options);
+      process.exitCode = await run(system, options);
     });
+}
+
+async function run(system: string | undefined, options: CampaignCommandOptions): Promise<number> {
+  if (options.once) return (await import('./onceCommand.ts')).onceCommand(system, options.seed);
+  if (system === undefined) return (await import('./campaignAll.ts')).campaignAll(options);
+  return (await import('./campaignCommand.ts')).campaignCommand(system, options);
 }
 
 export const COMPATIBLE_SETTING: SettingDefinitions = {

@@ -8,10 +8,11 @@
  * have the text that it really compiled.
  */
 import { execSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { checksumOf, SOURCES_FILE } from '../../commands/staleBuild.ts';
+import { recordOf, SOURCES_FILE } from '../../commands/staleBuild.ts';
+import { ARCHIVE_PATH } from '../../commands/start/archiveFile.ts';
 
 process.chdir(fileURLToPath(new URL('../../../..', import.meta.url)));
 
@@ -22,7 +23,7 @@ const sources = outputs
   .filter(existsSync);
 
 const checksumsOf = (paths: readonly string[]) =>
-  Object.fromEntries(paths.map((path) => [path, checksumOf(path)]));
+  Object.fromEntries(paths.map((path) => [path, recordOf(path)]));
 
 function isCompiled(source: string): boolean {
   const map = readFileSync(join('dist', source.replace(/\.ts$/, '.js.map')), 'utf8');
@@ -37,4 +38,8 @@ if (!sources.every(isCompiled)) execSync('tsc -b --force', { stdio: 'inherit' })
 const buildInfo = outputs
   .filter((path) => path.endsWith('.tsbuildinfo'))
   .map((path) => join('dist', path));
-writeFileSync(SOURCES_FILE, JSON.stringify({ ...checksums, ...checksumsOf(buildInfo) }));
+const record = JSON.stringify({ ...checksums, ...checksumsOf(buildInfo) });
+// If a later script fails, the old archive must not pass for one of these sources.
+if (!existsSync(SOURCES_FILE) || readFileSync(SOURCES_FILE, 'utf8') !== record)
+  rmSync(join('dist', ARCHIVE_PATH), { force: true });
+writeFileSync(SOURCES_FILE, record);

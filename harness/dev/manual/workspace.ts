@@ -25,7 +25,7 @@ if [ "$*" = "run build" ] && [ -d .git ]; then
   for file in $(find impl protocol -name '*.ts' -newer package.json); do
     "$CHECKOUT/node_modules/.bin/esbuild" "$file" | sed 's/[.]ts";$/.js";/' > "dist/\${file%.ts}.js"
   done
-  exit
+  exec node "$CHECKOUT/dist/harness/dev/build/writeArchive.js"
 fi
 case $1 in
   ci) [ -d dist ] && npm install $DEPENDENCIES express pg && ln -sf ../../dist/harness/cli.js node_modules/.bin/ironfleet ;;

@@ -1,10 +1,11 @@
-import { spawnSync } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { beforeEach, expect, test } from 'vitest';
-import { CLI } from '../dev/testing/serverProcess.ts';
-import { perTestFolder } from '../dev/testing/testFolder.ts';
-import { JSON_CALLS } from './results/checkHistory.ts';
+import { CLI } from '../../dev/testing/serverProcess.ts';
+import { perTestFolder } from '../../dev/testing/testFolder.ts';
+import { JSON_CALLS } from '../results/checkHistory.ts';
 
 const folder = perTestFolder();
 const HISTORY = join(folder, 'calls.json');
@@ -38,6 +39,15 @@ test('the code of both threads is cached, and replaced only if it is damaged', (
 
 test('a command runs without a usable cache', () => {
   expect(checkHistory({ XDG_CACHE_HOME: HISTORY })).toMatchObject(PASSED);
+});
+
+test('commands that start at once leave a cache that needs no repair', async () => {
+  const env = { ...process.env, XDG_CACHE_HOME: folder };
+  const run = () => promisify(execFile)(process.execPath, [CLI, 'check-history', HISTORY], { env });
+  await Promise.all([run(), run(), run()]);
+  const before = inodes();
+  expect(checkHistory()).toMatchObject(PASSED);
+  expect(inodes()).toEqual(before);
 });
 
 test('another architecture has code of its own', () => {

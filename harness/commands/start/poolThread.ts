@@ -1,0 +1,24 @@
+/** # A pool's thread that loads its modules from the archive */
+import type { PoolTask } from '../../campaign/threads/archive.ts';
+import { ArchivedModules, CodeCache } from './archivedModules.ts';
+
+const [firstModule = '', firstExport = ''] = process.argv.splice(2);
+const purpose = firstModule.slice(firstModule.lastIndexOf('/') + 1, -'.js'.length);
+const modules = new ArchivedModules((digest) => new CodeCache(purpose, digest));
+
+async function run({ filename, name, job }: PoolTask): Promise<unknown> {
+  const task = modules.load(filename)[name] as (job: unknown) => Promise<unknown>;
+  const result = await task(job);
+  // The pool terminates its threads, so they have no exit handlers.
+  modules.cache.save(true);
+  return result;
+}
+
+async function start(): Promise<typeof run> {
+  await modules.load(firstModule)[firstExport];
+  return run;
+}
+
+// The pool awaits this before the first task.
+// biome-ignore lint/style/noDefaultExport: the pool's own convention.
+export default start();
