@@ -55,16 +55,19 @@ export function beginLoading(): void {
   post('Profiler.startPreciseCoverage', { callCount: true, detailed: false });
 }
 
+/** This thread will record no lines. */
+export function stopRecording(): void {
+  stage = 'off';
+  post('Profiler.stopPreciseCoverage');
+  session?.disconnect();
+  session = undefined;
+}
+
 /** `path` is the module that has exported the system. */
 export async function endLoading(system: object, path: string): Promise<void> {
   if (stage !== 'loading') return;
   const { implementation, ...model } = Object(Object(system).description);
-  if (implementation === undefined) {
-    stage = 'off';
-    post('Profiler.stopPreciseCoverage');
-    session?.disconnect();
-    return;
-  }
+  if (implementation === undefined) return stopRecording();
   stage = 'loaded';
   const whileLoading = takeCoverage();
   const { parse } = await import('acorn');

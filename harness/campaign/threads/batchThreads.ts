@@ -14,7 +14,7 @@ import type {
 import type { BatchWorkerJob } from './batchWorker.ts';
 import { LiveCounts } from './liveCounts.ts';
 import { sharedData } from './sharedData.ts';
-import { keepThread, takeThread } from './spareThread.ts';
+import { takeThread } from './spareThread.ts';
 import { StopFlag } from './stopFlag.ts';
 import type { ThreadPool } from './threadPool.ts';
 
@@ -48,17 +48,12 @@ type BatchThread = ThreadPool<BatchWorkerJob, BatchResult>;
  */
 export class SharedThreads {
   readonly #filename: string;
-  readonly #keptFor: string | undefined;
   readonly #started: BatchThread[] = [];
   readonly #idle: BatchThread[] = [];
   readonly #runners = new Set<BatchRunner>();
 
-  /**
-   * The default export of the module `entry` runs a {@link BatchWorkerJob}. With `keptFor`, a thread is passed on to the
-   * next phase of that system's campaign.
-   */
-  constructor(entry: URL, keptFor?: string) {
-    this.#keptFor = keptFor;
+  /** The default export of the module `entry` runs a {@link BatchWorkerJob}. */
+  constructor(entry: URL) {
     this.#filename = entry.href;
   }
 
@@ -83,13 +78,8 @@ export class SharedThreads {
   async leave(runner: BatchRunner): Promise<void> {
     this.#runners.delete(runner);
     if (this.#runners.size > 0) return;
-    const [idle] = this.#idle.splice(0);
-    const threads = new Set(this.#started.splice(0));
-    if (this.#keptFor !== undefined && idle !== undefined) {
-      keepThread(this.#keptFor, idle);
-      threads.delete(idle);
-    }
-    await Promise.all([...threads].map((thread) => thread.destroy()));
+    this.#idle.length = 0;
+    await Promise.all(this.#started.splice(0).map((thread) => thread.destroy()));
   }
 }
 

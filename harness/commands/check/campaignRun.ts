@@ -51,7 +51,7 @@ export function threadedRunner(context: RunContext): PhaseRunner {
 
 async function runWithProgress(request: CampaignRequest, context: RunContext) {
   const progress = campaignProgress(request, context);
-  const pool = new SharedThreads(BATCH_THREAD, request.isSmokeTest ? request.module : undefined);
+  const pool = new SharedThreads(BATCH_THREAD);
   let hasAnnounced = false;
   try {
     const hooks: CampaignHooks = {
