@@ -8,6 +8,7 @@
  * Returning comes from Go-Explore (Ecoffet and others, 2019). Episodes come from Twins (Bano and others, 2021), and
  * from testing with communication closure (Drăgoi and others, 2020).
  */
+import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import type { Verdict } from '../../../spec/framework/verdict.ts';
 import { Random } from '../../simulator/random.ts';
 import type { DescribedModel, DescribedState } from '../described/describedModel.ts';
@@ -31,6 +32,10 @@ export interface DeepSearchOptions {
 }
 
 const EPISODES_PER_CONTINUATION = 3;
+
+/** In a search that sees stale packets, the share of continuations that pursue restarts; see `episodes.ts`. */
+const PURSUES_RESTARTS = 0.5;
+const EPISODES_PER_PURSUIT = 4;
 
 /** Fewer situations than this are too coarse a guide, so the search then also returns to rare exact states. */
 const FEW_SITUATIONS = 1_000;
@@ -114,12 +119,15 @@ export class DeepSearch {
   run(): Verdict {
     const model = this.#model;
     const episodes = this.#episodes;
-    const { maxWork, signal } = this.#options;
+    const { maxWork, signal, seesStalePackets } = this.#options;
+    const mayPursue = seesStalePackets && model.spontaneousActions.includes(RESTART);
     let fruitless = 0;
     while (this.work < maxWork && fruitless < MAX_FRUITLESS_CONTINUATIONS) {
       if (signal?.aborted) break;
       const foundBefore = this.#situationCount + model.createdMoves;
-      episodes.run(this.#pickStart(), EPISODES_PER_CONTINUATION);
+      const pursuesRestarts = mayPursue && this.#random.happens(PURSUES_RESTARTS);
+      const length = pursuesRestarts ? EPISODES_PER_PURSUIT : EPISODES_PER_CONTINUATION;
+      episodes.run(this.#pickStart(), length, pursuesRestarts);
       this.#recentEnds[this.#continuations++ % RECENT_BEHAVIOURS] = episodes.position;
       if (episodes.violation !== undefined) return episodes.violation;
       const violation =

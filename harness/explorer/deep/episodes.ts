@@ -6,6 +6,10 @@
  * one sent. The episode may end before any wave, and all other packets stay delayed. A few episodes thus make the
  * partial elections and partial writes that a deep bug needs, where independent random deliveries would need luck at
  * every step.
+ *
+ * That a host has forgotten something at a restart shows only when messages from before it count again. So some
+ * continuations *pursue restarts*. A host crashes between the sending of its messages and their arrival. It often takes
+ * the next spontaneous step itself, and old packets from or to it overtake the new ones, in whole quorums.
  */
 import { TICK } from '../../../protocol/framework/described/discreteTime.ts';
 import { actionOfHandler } from '../../../protocol/framework/described/names.ts';
@@ -47,6 +51,8 @@ export interface Position {
   readonly delayed: readonly DelayedPacket[];
   /** The number of requests that each client has made. */
   readonly requests: Readonly<Record<string, number>>;
+  /** The behaviour up to its last restart, if it has one. */
+  readonly lastRestart: Trail | undefined;
 }
 
 export const startAt = (initial: DescribedState): Position => ({
@@ -56,6 +62,7 @@ export const startAt = (initial: DescribedState): Position => ({
   depth: 0,
   delayed: [],
   requests: {},
+  lastRestart: undefined,
 });
 
 const ARRIVES_LATE = 'a packet arrives late';
@@ -81,6 +88,21 @@ const ENDS_BEFORE_WAVE = 0.4;
 const FOLLOWS_UP = 0.9;
 /** The probability that a late packet is one that has not arrived before. */
 const IS_FIRST_DELIVERY = 0.7;
+
+/** The probabilities in a continuation that pursues restarts. It has at most one crash within an episode. */
+const PURSUIT = {
+  crashesAgain: 0.6,
+  crashesBeforeWave: 0.3,
+  /** The wave stays delayed while the host recovers. Otherwise it arrives, and the host misses the rest of the episode. */
+  holdsWave: 0.5,
+  beginsWithOldPackets: 0.4,
+  beginsAtRestartedHost: 0.4,
+  oldPacketsOvertakeWave: 0.2,
+  runsToEnd: 0.7,
+};
+/** Old packets are those of this many moves before the restart. */
+const MAX_OLD_MOVES = 30;
+
 const MAX_WAVES = 12;
 /** Bounds a wave in which every message causes a broadcast. */
 const MAX_WAVE_SIZE = 32;
@@ -105,6 +127,8 @@ export class Episodes {
   #weights: number[] = [];
   #group: readonly boolean[] = [];
   #nextWave: InternedPacket[] = [];
+  #pursuesRestarts = false;
+  #mayCrash = false;
 
   constructor(model: DescribedModel, random: Random, start: Position, onChange: OnChange) {
     this.position = start;
@@ -116,15 +140,21 @@ export class Episodes {
   }
 
   /** Continues from a position with new weights. */
-  run(from: Position, episodes: number): void {
+  run(from: Position, episodes: number, pursuesRestarts: boolean): void {
     const random = this.#random;
+    this.#pursuesRestarts = pursuesRestarts;
+    this.#mayCrash =
+      pursuesRestarts && (from.lastRestart === undefined || random.happens(PURSUIT.crashesAgain));
     this.position = from;
     this.#weights = this.#kinds.map(
       (kind) => (WEIGHTS[kind] ?? 1) * Math.exp(WEIGHT_SPREAD * (2 * random.fraction() - 1)),
     );
     for (let count = 0; count < episodes && this.violation === undefined; count++) {
       this.#nextWave = [];
-      const hostIndex = this.#takeSpontaneousStep();
+      const hostIndex =
+        this.#deliverOldPackets(PURSUIT.beginsWithOldPackets)
+        ?? this.#stepRestartedHost()
+        ?? this.#takeSpontaneousStep();
       if (hostIndex === undefined) return;
       this.#spreadFrom(hostIndex);
     }
@@ -136,13 +166,75 @@ export class Episodes {
       this.#group = this.#indices.map(
         (hostIndex) => hostIndex === origin || random.happens(JOINS_GROUP),
       );
-    const runsToEnd = random.happens(RUNS_TO_END);
+    const runsToEnd = random.happens(this.#pursuesRestarts ? PURSUIT.runsToEnd : RUNS_TO_END);
     for (let wave = 0; wave < MAX_WAVES && this.#nextWave.length > 0; wave++) {
       if (!runsToEnd && random.happens(ENDS_BEFORE_WAVE)) return;
+      if (this.#mayCrash && random.happens(PURSUIT.crashesBeforeWave)) this.#crashSender(origin);
+      this.#deliverOldPackets(PURSUIT.oldPacketsOvertakeWave);
       const packets = this.#nextWave.filter(({ destination }) => this.#group[destination]);
       this.#nextWave = [];
       for (const packet of random.shuffled(packets).slice(0, MAX_WAVE_SIZE)) this.#deliver(packet);
     }
+  }
+
+  /** Restarts the episode's origin, or the sender of a packet of the next wave. */
+  #crashSender(origin: number): void {
+    const random = this.#random;
+    const waveSize = this.#nextWave.length;
+    const packet = random.pick(this.#nextWave);
+    const sender = this.position.delayed.find((each) => each.packet === packet)?.sender.place;
+    const hostIndex = random.pick([origin, sender ?? origin]);
+    const move = this.#pickMove(hostIndex, RESTART);
+    if (move === undefined) return;
+    this.#takeAndFollowUp(move);
+    this.#mayCrash = false;
+    if (random.happens(PURSUIT.holdsWave)) {
+      this.#nextWave = this.#nextWave.slice(waveSize);
+      this.#group = this.#group.map(() => true);
+    } else this.#group = this.#group.with(hostIndex, false);
+  }
+
+  /** With this probability, returns the last restart, if the continuation pursues it. */
+  #pursuedRestart(probability: number): Trail | undefined {
+    const { lastRestart } = this.position;
+    const isPursued = this.#pursuesRestarts && lastRestart !== undefined;
+    return isPursued && this.#random.happens(probability) ? lastRestart : undefined;
+  }
+
+  /** May let the restarted host take a spontaneous step, and then returns it. */
+  #stepRestartedHost(): number | undefined {
+    const hostIndex = this.#pursuedRestart(PURSUIT.beginsAtRestartedHost)?.move.before.place;
+    if (hostIndex === undefined) return undefined;
+    for (const action of this.#random.shuffled(this.#model.spontaneousActions)) {
+      const isOwn = action !== RESTART && action !== TICK && action !== CLIENT_SENDS;
+      const move = isOwn ? this.#pickMove(hostIndex, action) : undefined;
+      if (move === undefined) continue;
+      this.#takeAndFollowUp(move);
+      return hostIndex;
+    }
+    return undefined;
+  }
+
+  /** May deliver an old packet that changes its receiver, with the others of its type to that host. Returns the host. */
+  #deliverOldPackets(probability: number): number | undefined {
+    const restart = this.#pursuedRestart(probability);
+    if (restart === undefined) return undefined;
+    const { state } = this.position;
+    const old = this.#random
+      .shuffled(packetsBefore(restart))
+      .filter(
+        (packet) =>
+          (packet.stays || state.inFlight.all.includes(packet))
+          && !this.#isForbiddenDuplicate(packet),
+      );
+    const first = old.find((packet) => this.#model.changesReceiver(state, packet));
+    if (first === undefined) return undefined;
+    const { destination, value } = first;
+    const siblings = old.filter(
+      (packet) => packet.destination === destination && packet.value.msg.type === value.msg.type,
+    );
+    for (const packet of new Set([first, ...siblings])) this.#deliver(packet);
+    return destination;
   }
 
   /** Draws kinds of steps by weight until one is possible. Returns the host that has stepped. */
@@ -292,9 +384,11 @@ export class Episodes {
     this.violation = model.checkStep() ?? model.checkHosts(state);
     for (const packet of move.sends)
       if (packet.destination !== OUTSIDE) this.#nextWave.push(packet);
+    const trail = { move, previous };
     this.position = {
       initial,
-      trail: { move, previous },
+      trail,
+      lastRestart: move.action === RESTART ? trail : this.position.lastRestart,
       state,
       depth: isTick ? depth : depth + 1,
       delayed: delayedAfter(delayed, move),
@@ -303,6 +397,22 @@ export class Episodes {
     const isChanged = move.before !== move.after || state.memory !== before.memory;
     if (isChanged && !isTick && this.violation === undefined) this.#onChange(this.position);
   }
+}
+
+/** The packets from or to a host that were sent shortly before its restart. */
+function packetsBefore({ move: restart, previous }: Trail): readonly InternedPacket[] {
+  const hostIndex = restart.before.place;
+  const packets = new Set<InternedPacket>();
+  let trail = previous;
+  for (let count = 0; trail !== undefined && count < MAX_OLD_MOVES; trail = trail.previous) {
+    const { action, before, sends } = trail.move;
+    if (action !== TICK) count++;
+    for (const packet of sends) {
+      if (packet.destination === OUTSIDE) continue;
+      if (packet.destination === hostIndex || before.place === hostIndex) packets.add(packet);
+    }
+  }
+  return [...packets];
 }
 
 /** Removes the packet that a move has received or lost, and adds those that it has sent to hosts. */
