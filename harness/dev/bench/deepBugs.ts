@@ -16,6 +16,7 @@ const BUGS = [
   ['EPaxos, one ballot', '../../examples/epaxos.js', 'one-ballot'],
   ['Kafka, before KIP-101', './deep/kafka.js', 'watermark'],
   ['Kafka, before KIP-279', './deep/kafka.js', 'one-round'],
+  ['Paxos, a reused ballot', './deep/reusedBallot.js', 'reused-ballot'],
   ['Viewstamped Replication, diskless recovery', './deep/viewstamped.js', 'diskless'],
 ] as const;
 
