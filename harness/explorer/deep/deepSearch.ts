@@ -34,7 +34,7 @@ export interface DeepSearchOptions {
 const EPISODES_PER_CONTINUATION = 3;
 
 /** In a search that sees stale packets, the share of continuations that pursue restarts; see `episodes.ts`. */
-const PURSUES_RESTARTS = 0.5;
+const PURSUES_RESTARTS = 0.25;
 const EPISODES_PER_PURSUIT = 4;
 
 /** Fewer situations than this are too coarse a guide, so the search then also returns to rare exact states. */

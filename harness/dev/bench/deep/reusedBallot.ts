@@ -20,15 +20,20 @@ interface State {
 const RETRY = [300, 900] as const;
 const NO_REPLIES: State['replies'] = new Set();
 
-const ballotOf = (round: number, { me, hosts }: { readonly me: string; readonly hosts: readonly string[] }): number =>
-  round * hosts.length + hosts.indexOf(me);
+const ballotOf = (
+  round: number,
+  { me, hosts }: { readonly me: string; readonly hosts: readonly string[] },
+): number => round * hosts.length + hosts.indexOf(me);
 
 // biome-ignore lint/style/noDefaultExport: a campaign loads its module's default export.
 export default defineSystem({
   name: 'paxos with rounds',
   hosts: [3, 5],
   settings: {
-    wrong: { none: 'the right rules', 'reused-ballot': 'a proposer that restarts forgets its round' },
+    wrong: {
+      none: 'the right rules',
+      'reused-ballot': 'a proposer that restarts forgets its round',
+    },
   },
   onlyIfAsked: ['wrong'],
   messages: {
