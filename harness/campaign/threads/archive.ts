@@ -1,7 +1,7 @@
 /**
  * # The archive that a command's modules come from
  *
- * A checking command loads its modules from one file, and so do its threads; see `commands/start/archivedModules.ts`.
+ * A checking command loads its modules from one file, and so do its threads; see `harness/commands/start/archivedModules.ts`.
  * A program that imports the library has Node load them.
  */
 

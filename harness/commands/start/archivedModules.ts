@@ -3,7 +3,7 @@
  *
  * Node would spend most of a short command on finding, reading, linking and compiling hundreds of modules, in each
  * thread. So the build turns each module into a function, and writes them all to one file; see
- * `dev/build/moduleFunction.ts`. Each remains a script with its own URL, lines and names. So stack traces, coverage and
+ * `harness/dev/build/moduleFunction.ts`. Each remains a script with its own URL, lines and names. So stack traces, coverage and
  * the prover see what they would see in its file.
  *
  * Node loads packages and the user's modules. If those import a module of this copy of the package, they get the one

@@ -1,5 +1,5 @@
 /**
- * # An ES module as a function expression, for `commands/start/archivedModules.ts`
+ * # An ES module as a function expression, for `harness/commands/start/archivedModules.ts`
  *
  * The function takes what stands for `import` statements, `import()` and `import.meta`, and returns the exports. All
  * that follows the first line keeps its line and column, except after an `import()`.

@@ -1,4 +1,4 @@
-/** # Build script: writes the modules of the checking commands to one file; see `commands/start/archivedModules.ts` */
+/** # Build script: writes the modules of the checking commands to one file */
 import { hash } from 'node:crypto';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { posix } from 'node:path';

@@ -1,0 +1,15 @@
+import { execFileSync } from 'node:child_process';
+import { expect, test } from 'vitest';
+import { ROOT } from '../../dev/testing/pages.ts';
+
+// Otherwise its check that a proof changes no other module would pass without reading any.
+test('the prover sees a module from the archive as a module, with its imports', () => {
+  const program = `import { pathToFileURL } from 'node:url';
+    import { ArchivedModules, CodeCache } from './dist/harness/commands/start/archivedModules.js';
+    const modules = new ArchivedModules((digest) => new CodeCache('test', digest));
+    const { Reflection } = modules.load(pathToFileURL('dist/harness/prover/symbolic/reflection.js').href);
+    const sources = new Reflection().modulesAt(/symbolic.reflection/);
+    console.log(sources.map(({ bindings }) => bindings.importedAs('Session')).join());`;
+  const args = ['--input-type=module', '--eval', program];
+  expect(execFileSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' })).toBe('Session\n');
+});
