@@ -420,3 +420,12 @@ test('a maximum whose condition depends on it through a search is not summarized
   };
   expect((await prove(badIf(isBad))).message).toContain('iterations depend on each other');
 });
+
+test('a product with a constant plus the number of hosts overflows', async () => {
+  const isBad = ({ state, hosts }) => {
+    const product = state.n * (hosts.length + 1_000_000_000);
+    return product + 1 === product;
+  };
+  expect(isBad({ state: { n: 2 ** 24 }, hosts: ['a'] })).toBe(true);
+  expect(await prove(badIf(isBad))).toMatchObject({ cause: 'overflow' });
+});

@@ -26,7 +26,7 @@ import { withTerms } from '../proof/withTerms.ts';
 import { and, not } from '../smt/terms.ts';
 import { CapturedData, functionsIn, rejectDuplicateKeys } from '../symbolic/captures.ts';
 import { type FieldRead, fieldReads } from '../symbolic/fieldReads.ts';
-import { MAX_HOST_FACTOR, productsIn } from '../symbolic/multiples.ts';
+import { MAX_MULTIPLIED_HOSTS, productsIn } from '../symbolic/multiples.ts';
 import type { Type } from '../symbolic/types.ts';
 import { RecordValue } from '../symbolic/values.ts';
 import {
@@ -223,7 +223,7 @@ function conditionsOf({ obligations }: Hypothesis): readonly string[] {
 function scopeOfProducts({ obligations }: Hypothesis): readonly string[] {
   const failures = obligations.flatMap(({ goals }) => goals.flatMap((goal) => goal.failures));
   const hasProducts = failures.some(({ condition }) => productsIn(condition).length > 0);
-  const note = `Products with a number of hosts are checked for overflow up to ${MAX_HOST_FACTOR} hosts.`;
+  const note = `The code multiplies by a number of hosts, so it is checked for overflow up to ${MAX_MULTIPLIED_HOSTS} hosts.`;
   return hasProducts ? [note] : [];
 }
 

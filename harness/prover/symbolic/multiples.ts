@@ -38,7 +38,14 @@ export function isHostCount(x: Int): x is Term {
 /** By the factor. */
 const products = new WeakMap<Term, Unknown>();
 const quotients = new WeakMap<Term, Unknown>();
-const areProducts = new WeakSet<Unknown>();
+/** For each product, the factor with `MAX_MULTIPLIED_HOSTS` hosts. */
+const maxFactors = new WeakMap<Unknown, number>();
+
+/** The check for overflow, and nothing else, assumes that the number of hosts in a factor is no larger. */
+export const MAX_MULTIPLIED_HOSTS = 1_024;
+
+const maxOf = ({ operator, args: [first, constant] }: Term): number =>
+  operator === '+' ? maxOf(first as Term) + (constant as number) : MAX_MULTIPLIED_HOSTS;
 
 function declareProduct(factor: Term): Unknown {
   const axioms: Bool[] = [];
@@ -54,7 +61,7 @@ function declareProduct(factor: Term): Unknown {
     implies(eq(add(a, 1), b), eq(next, larger)),
   );
   axioms.push(eq(apply(unknown, [0]), 0), forall([a, b], grows));
-  areProducts.add(unknown);
+  maxFactors.set(unknown, maxOf(factor));
   return unknown;
 }
 
@@ -93,23 +100,18 @@ export function withoutMultiples(x: Int, divisor: Int): Int {
   return ite(a as Bool, withoutMultiples(b, divisor), withoutMultiples(c, divisor));
 }
 
-/** The check for overflow, and nothing else, assumes that no such factor is larger. */
-export const MAX_HOST_FACTOR = 1_024;
-
 export const productsIn = (formula: Bool): readonly Unknown[] => [
   ...new Set(
-    subterms(formula).flatMap(({ unknown }) =>
-      unknown && areProducts.has(unknown) ? unknown : [],
-    ),
+    subterms(formula).flatMap(({ unknown }) => (unknown && maxFactors.has(unknown) ? unknown : [])),
   ),
 ];
 
-/** What follows from `MAX_HOST_FACTOR` for the products in a formula. */
+/** What follows from `MAX_MULTIPLIED_HOSTS` for the products in a formula. */
 export function boundsOfProducts(formula: Bool): Bool {
   const boundOf = (unknown: Unknown): Bool => {
     const x = variable('number');
     const product = apply(unknown, [x]);
-    const limit = multiply(x, MAX_HOST_FACTOR);
+    const limit = multiply(x, maxFactors.get(unknown) as number);
     return forall([x], ite(le(0, x), le(product, limit), le(limit, product)));
   };
   return and(...productsIn(formula).map(boundOf));
