@@ -429,3 +429,55 @@ test('a product with a constant plus the number of hosts overflows', async () =>
   expect(isBad({ state: { n: 2 ** 24 }, hosts: ['a'] })).toBe(true);
   expect(await prove(badIf(isBad))).toMatchObject({ cause: 'overflow' });
 });
+
+/** Each host yields two or more elements, whatever the limit is. Only their total depends on it. */
+const nestedList = (hosts, limit: number) =>
+  hosts.flatMap(() => [...hosts.keys()].filter((index) => index < 2 || index >= limit));
+
+function countStops({ hosts }): boolean {
+  let count = 0;
+  for (const _ of hosts) if (nestedList(hosts, count).length > 30) count++;
+  return count === 3;
+}
+
+function maximumStops({ hosts }): boolean {
+  let high = 0;
+  for (const index of hosts.keys())
+    if (nestedList(hosts, high).length > 30 && index > high) high = index;
+  return high === 3;
+}
+
+test.each([
+  ['count', countStops],
+  ['maximum', maximumStops],
+])('a %s that depends on itself through a nested list is not summarized', async (_, holds) => {
+  expect(holds({ hosts: [...'abcdef'] })).toBe(true);
+  const isBad = (turn) => turn.hosts.length > 5 && holds(turn);
+  expect((await prove(badIf(isBad))).message).toContain('iterations depend on each other');
+});
+
+test('a length that a loop sends may not depend on its earlier iterations', async () => {
+  const { message } = await prove({
+    messages: { ping: { n: 'number', round: 'number' } },
+    actions: {
+      call({ hosts, me, state: { n: round }, send, update }) {
+        update({ n: round + 1 });
+        if (hosts.length <= 5) return send(me, { type: 'ping', round, n: 0 });
+        let high = 0;
+        for (const index of hosts.keys()) {
+          send(me, { type: 'ping', round, n: nestedList(hosts, high).length });
+          high = Math.max(high, index);
+        }
+      },
+    },
+    on: { ping() {} },
+    packetInvariants: {
+      old: ({ src, msg }, { hosts }) =>
+        hosts.every(({ name, state }) => name !== src || msg.round < state.n),
+    },
+    pairInvariants: {
+      same: (a, b) => a.src !== b.src || a.msg.round !== b.msg.round || a.msg.n === b.msg.n,
+    },
+  });
+  expect(message).toContain('iterations depend on each other');
+});

@@ -110,6 +110,7 @@ function countOfNested(nested: Item): Int | undefined {
     name: 'surplus',
     sort: 'number',
     isNatural: true,
+    dependsOn: [contents],
     read,
   });
   sizes.add(surplus);
