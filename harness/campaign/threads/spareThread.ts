@@ -9,8 +9,13 @@ import { ThreadPool } from './threadPool.ts';
 /** The idle thread of each system, by the path of its module. */
 const spares = new Map<string, ThreadPool<never, unknown>>();
 
-export function keepThread(system: string, thread: ThreadPool<never, unknown>): void {
+export function discardThread(system: string): void {
   void spares.get(system)?.destroy();
+  spares.delete(system);
+}
+
+export function keepThread(system: string, thread: ThreadPool<never, unknown>): void {
+  discardThread(system);
   spares.set(system, thread);
 }
 

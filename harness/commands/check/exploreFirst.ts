@@ -12,7 +12,7 @@ import {
 } from '../../campaign/phases/exploration.ts';
 import type { ProgramSupport } from '../../campaign/services.ts';
 import { LiveCounts } from '../../campaign/threads/liveCounts.ts';
-import { keepThread, takeThread } from '../../campaign/threads/spareThread.ts';
+import { discardThread, keepThread, takeThread } from '../../campaign/threads/spareThread.ts';
 import { StopFlag } from '../../campaign/threads/stopFlag.ts';
 import type { FirstStatesJob } from '../../registry/firstStatesThread.ts';
 import { isOfClass } from '../../simulator/isOfClass.ts';
@@ -25,7 +25,7 @@ const POLL_MS = 100;
 
 /** Explores a user's module, and kills the thread if its code hangs. Built-in systems are not explored. */
 export async function exploreFirst(
-  { service, module, options, searchesDeep, seconds }: CampaignRequest,
+  { service, module, options, searchesDeep, seconds, level }: CampaignRequest,
   showsProgress: boolean,
 ): Promise<ExplorationResult> {
   if (module === undefined) return NOTHING_EXPLORED;
@@ -33,6 +33,9 @@ export async function exploreFirst(
   const killThread = new AbortController();
   const counts = new LiveCounts();
   const filename = new URL('../../registry/firstStatesThread.js', import.meta.url).href;
+  const recordsLines = level === 'impl';
+  // The thread of the module's trial runs cached code, which is slow while lines are recorded.
+  if (recordsLines) discardThread(module);
   const thread = takeThread<FirstStatesJob, ExplorationResult>(module, filename);
   const progress = showProgress(`campaign ${service}`, 1, showsProgress);
   const watchdog = new Watchdog(counts);
@@ -45,6 +48,7 @@ export async function exploreFirst(
   }, POLL_MS);
   const task = {
     system: module,
+    recordsLines,
     options,
     searchesDeep,
     maxSeconds: seconds,

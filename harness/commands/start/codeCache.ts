@@ -34,14 +34,16 @@ export class CodeCache {
   readonly #tag = cachedDataVersionTag();
   #code: CachedCode;
   readonly #scripts = new Map<string, Script>();
+  readonly #isEnabled: boolean;
   #hasNewScripts = false;
 
   /** `digest` must cover all sources, because V8 itself compares only their lengths. */
-  constructor(purpose: string, digest: string | number) {
+  constructor(purpose: string, digest: string | number, isWanted = true) {
+    this.#isEnabled = isWanted && isEnabled();
     // V8 crashes on the code of another architecture.
     const { version, arch } = process;
     this.#name = CACHE_PREFIX + [purpose, version, arch, this.#tag, digest].join('-');
-    const code = isEnabled() ? readCode(this.#name) : undefined;
+    const code = this.#isEnabled ? readCode(this.#name) : undefined;
     this.#code = code ?? { isComplete: false, byUrl: new Map() };
   }
 
@@ -55,7 +57,7 @@ export class CodeCache {
   /** Saves the code if the cache lacks some, unless V8's flags have changed: the next start would reject it. */
   save(isComplete: boolean): void {
     const isBetter = this.#hasNewScripts || (isComplete && !this.#code.isComplete);
-    if (!isBetter || !isEnabled() || cachedDataVersionTag() !== this.#tag) return;
+    if (!isBetter || !this.#isEnabled || cachedDataVersionTag() !== this.#tag) return;
     const { byUrl } = this.#code;
     this.#code = { isComplete, byUrl };
     this.#hasNewScripts = false;

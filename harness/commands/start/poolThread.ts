@@ -4,7 +4,9 @@ import { ArchivedModules, CodeCache } from './archivedModules.ts';
 
 const [firstModule = '', firstExport = ''] = process.argv.splice(2);
 const purpose = firstModule.slice(firstModule.lastIndexOf('/') + 1, -'.js'.length);
-const modules = new ArchivedModules((digest) => new CodeCache(purpose, digest));
+// These threads may record the lines of an implementation. Cached code then runs half as long again.
+const mayRecordLines = ['firstStatesThread', 'batchThread'].includes(purpose);
+const modules = new ArchivedModules((digest) => new CodeCache(purpose, digest, !mayRecordLines));
 
 async function run({ filename, name, job }: PoolTask): Promise<unknown> {
   const task = modules.load(filename)[name] as (job: unknown) => Promise<unknown>;
