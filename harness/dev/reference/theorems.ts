@@ -93,6 +93,15 @@ function sectionOf(claim: ServiceClaim): string {
   );
 }
 
+const INTERPRETATION = [
+  "The numbers in settings are natural. Compatible replicas may differ in all numeric parameters, and SHT's hosts in all settings.",
+  'That only steps with `persists` change durable state is proved, not assumed.',
+  "An application's state may be any value, so code that inspects one is not proved.",
+  'The solver cannot count, so these are axioms: a majority intersects every other majority, and every half; a filter that '
+    + 'keeps a majority keeps more than half; and two collections that have all keys of a Map are together at least as large as it.',
+  'Each model of unread code has a property-based test. Any other code is read, or the verdict is `UNDECIDED`.',
+];
+
 const assumptionsOf = (claims: readonly ServiceClaim[]): string =>
   section(
     '## Assumptions',
@@ -101,6 +110,8 @@ const assumptionsOf = (claims: readonly ServiceClaim[]): string =>
     ...claims.flatMap(({ system, assumed }) =>
       assumed.length === 0 ? [] : [`For ${system.name} also:`, list(assumed)],
     ),
+    'The proofs use the interpreter for descriptions, which over-approximates where it has no exact formula. In more detail:',
+    list(INTERPRETATION),
     UNREAD_HEADING,
     list([...new Set(claims.flatMap(formatUnread))]),
     GENERAL_HEADING,

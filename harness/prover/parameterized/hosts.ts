@@ -30,10 +30,9 @@ import {
 import { mode } from '../symbolic/context.ts';
 import { split, unexpected } from '../symbolic/control.ts';
 import { lift } from '../symbolic/heap.ts';
-import { hostHooks } from '../symbolic/hooks.ts';
+import { hostHooks, type StringType } from '../symbolic/hooks.ts';
 import { elementAt, type Items, tabulate } from '../symbolic/items.ts';
 import { equalLists } from '../symbolic/listEquality.ts';
-import type { Type } from '../symbolic/types.ts';
 import { indexedForms, sizes } from '../symbolic/unboundedHosts.ts';
 import {
   alternativesOf,
@@ -118,8 +117,8 @@ export class Hosts {
 
   /** Makes the interpreter treat the hosts as unbounded, until `resetInterpreter`. */
   activate(): this {
-    const namesOf = (type: Type): readonly Term[] | undefined => {
-      if (type.kind !== 'string' || type.words?.length !== 0) return undefined;
+    const namesOf = (type: StringType): readonly Term[] | undefined => {
+      if (type.words?.length !== 0) return undefined;
       if (this.roles.some(({ isQuantified }) => isQuantified)) return undefined;
       return this.roles
         .filter(({ index }) => type.roles?.includes(index))

@@ -4,19 +4,13 @@
  * As for a fixed number, they are guessed from random behaviours and then proved. The names that a field had become the
  * roles whose hosts it may name.
  */
+
 import type { SystemTypes } from '../proof/samples.ts';
 import { and, type Bool, implies, or } from '../smt/terms.ts';
 import { usesJson } from '../symbolic/captures.ts';
+import type { StringType } from '../symbolic/hooks.ts';
 import { all, elementAt, hasLength, samePrimitive } from '../symbolic/items.ts';
-import {
-  constant,
-  formatType,
-  hasType,
-  inferType,
-  type StringType,
-  type Type,
-  union,
-} from '../symbolic/types.ts';
+import { constant, formatType, hasType, inferType, type Type, union } from '../symbolic/types.ts';
 import {
   alternativesOf,
   Collection,

@@ -14,7 +14,7 @@ const HARMLESS = {
   'caches a pure function': `
     impl/framework/endPoints.ts:encodeCache impl/framework/endPoints.ts:decodeCache
     impl/framework/messageBytes.ts:CODECS spec/apps/keyValue.ts:SIZE_CACHE
-    spec/framework/kind.ts:otherKinds`,
+    spec/framework/kind.ts:otherKinds impl/store/deadlineHold.ts:DEADLINES`,
   'is written before each use': `
     impl/framework/halves.ts:whole impl/framework/halves.ts:halves impl/framework/messageBytes.ts:scratch
     impl/resp/requestReader.ts:WHITESPACE impl/resp/requestReader.ts:WORD`,

@@ -91,6 +91,8 @@ test('after a body is sent ahead, the message needs only its prefix and suffix',
 });
 
 test('discarding an unused body unblocks the next message', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
   const pair = new Pair();
   const discard = pair.sender.sendAhead(bytesOf(LONG_BYTES.value, 3), () => {});
   const message = bytesOf(LONG_BYTES.value, 5);

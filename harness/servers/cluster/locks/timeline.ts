@@ -1,8 +1,8 @@
 /** # The library calls and faults of a behaviour, in simulated time */
 import type { Fault } from '../../../programs/scenario.ts';
 import type { ServerScenario } from '../scenario.ts';
+import { StoreLog } from '../storeLog.ts';
 import { HEARTBEAT_MS, type LibraryCall } from './calls.ts';
-import { StoreLog } from './storeLog.ts';
 
 export interface ObservedCall extends LibraryCall {
   readonly client: string;

@@ -52,7 +52,7 @@ export interface ProbeConfig {
   readonly twins: 'none' | 'services' | 'hosts';
   /** The main module of the last release. Its hosts get no twins, because those are built from this code. */
   readonly lastRelease?: string | undefined;
-  /** Whether replicas report their changes, for `../sessions/linearize.ts` and `../locks/storeLog.ts`. */
+  /** Whether replicas report their changes, for `../sessions/linearize.ts` and `../storeLog.ts`. */
   readonly reportsChanges: boolean;
   /** True if the service is not deterministic. */
   readonly mayDiverge?: boolean;

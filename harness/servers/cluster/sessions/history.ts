@@ -70,7 +70,7 @@ export type UnnumberedChange = Pick<Change, 'key' | 'value'>;
 
 /** What programs observe outside calls. */
 export type SessionEvent =
-  /** `value` and `isLater` are for `../locks/storeLog.ts`. */
+  /** `value` and `isLater` are for `../storeLog.ts`. */
   | {
       readonly type: 'executed';
       readonly change: Change;

@@ -1,6 +1,6 @@
 /** # The changes that the servers have executed, and the states that follow from them */
-import { isSelected, type KeySelection } from '../../../../refinement/rsl/histories/storeParts.ts';
-import type { SessionEvent } from '../sessions/history.ts';
+import { isSelected, type KeySelection } from '../../../refinement/rsl/histories/storeParts.ts';
+import type { SessionEvent } from './sessions/history.ts';
 
 export interface LoggedChange {
   /** 0 for a write before the store had revisions. */
