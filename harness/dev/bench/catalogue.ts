@@ -23,7 +23,7 @@ import { LOCK } from './lockServers.ts';
 import { OVERLOAD } from './overload.ts';
 import { PARTITIONS } from './partitions.ts';
 import { PROGRAMS } from './programs.ts';
-import { PROOFS } from './proofs.ts';
+import { INFERRED_PROOFS, PROOFS } from './proofs.ts';
 import { REDIS_PORT } from './resp.ts';
 import { ROLLING_RESTART } from './rollingRestart.ts';
 import { WRITES_IN_MEMORY } from './rsl.ts';
@@ -87,6 +87,7 @@ export const RESULT_PAGE: Page = {
         CAMPAIGNS,
         PLANTED_BUGS,
         DEEP_BUGS,
+        INFERRED_PROOFS,
         PROGRAMS,
         EXPLORER,
         HISTORIES,

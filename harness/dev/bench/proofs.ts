@@ -35,11 +35,23 @@ const paxosModel = (hosts: number): Subject => ({
   maxSeconds: 60,
 });
 
-const TWO_PHASE: Subject = {
-  name: 'two-phase commit, any number of hosts',
-  args: [example('twoPhase'), '--hosts', 'any'],
-  maxSeconds: 60,
-};
+const forAnyNumber = (name: string, file: string, maxSeconds: number): Subject => ({
+  name,
+  args: [file, '--hosts', 'any'],
+  maxSeconds,
+});
+
+const protocol = (name: string): string =>
+  fileURLToPath(new URL(`../testing/prover/protocols/${name}.js`, import.meta.url));
+
+const TEXTBOOK: readonly Subject[] = [
+  forAnyNumber('lock server', protocol('lockServer'), 10),
+  forAnyNumber('leader election in a ring', protocol('ringLeader'), 10),
+  forAnyNumber('toy consensus', protocol('toyConsensus'), 10),
+  forAnyNumber("Raft's election", protocol('election'), 60),
+  forAnyNumber('Paxos', protocol('paxos'), 120),
+  forAnyNumber('`twoPhase.ts`, with its invariants', example('twoPhase'), 60),
+];
 
 const SOLVERS = [
   { name: 'z3-solver', args: [] },
@@ -128,7 +140,7 @@ async function repeatProof(
 
 async function measureCosts({ quick, runs }: BenchOptions): Promise<Table> {
   const rows: Row[] = [];
-  for (const subject of [...SERVICES, paxosModel(quick ? 2 : 3), TWO_PHASE]) {
+  for (const subject of [...SERVICES, paxosModel(quick ? 2 : 3)]) {
     const safety = await repeatProof(subject, runs, ...ONLY_SAFETY);
     const both = SERVICES.includes(subject) ? await repeatProof(subject, runs) : [];
     rows.push(...rowsOf(subject, safety, both).map((row) => [subject.name, ...row]));
@@ -166,7 +178,7 @@ async function compareSolvers(seeds: number): Promise<Table> {
 export const PROOFS: Benchmark = {
   name: 'proofs',
   parameters: 'SEEDS',
-  title: 'Time to prove the three services and two models',
+  title: 'Time to prove the three services and a model',
   method: `
     Each figure is one run of \`ironfleet prove\` with one solver process. It includes the start of both, and the
     inference of types. For a model it also includes the comparison of the formulas with real steps. Memory is the sum
@@ -179,5 +191,25 @@ export const PROOFS: Benchmark = {
   async measure(options) {
     const [seeds] = options.numbers;
     return [await (seeds === undefined ? measureCosts(options) : compareSolvers(Math.ceil(seeds)))];
+  },
+};
+
+export const INFERRED_PROOFS: Benchmark = {
+  name: 'inference',
+  parameters: 'RUNS',
+  title: 'Time to prove a protocol for any number of hosts',
+  method: `
+    Each figure is one run of \`prove --hosts any\` with z3-solver, from the guarantee alone. It includes the start, the
+    inference of invariants, and the comparison with real steps. The inference was developed with these protocols.`,
+  timeoutMinutes: 20,
+  async measure({ quick, runs, numbers: [count = runs] }) {
+    const rows: Row[] = [];
+    for (const subject of quick ? TEXTBOOK.slice(0, 1) : TEXTBOOK) {
+      const proofs = await repeatProof(subject, count, ...ONLY_SAFETY);
+      rows.push([subject.name, summariseField(proofs, 'seconds'), subject.maxSeconds]);
+    }
+    return [
+      { caption: 'Seconds of processor time', columns: ['protocol', 'seconds', 'goal'], rows },
+    ];
   },
 };

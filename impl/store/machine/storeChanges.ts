@@ -74,7 +74,7 @@ const LARGE_COMMIT = 256;
 type CommitBounds = Pick<Commit, 'first' | 'last'>;
 
 /** The changes after revision `since` to keys with `prefix`, or with `isKey` to that key. */
-interface Selection {
+export interface Selection {
   readonly prefix: ByteString;
   readonly isKey?: boolean;
   readonly since: number;
