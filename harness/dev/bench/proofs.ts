@@ -1,7 +1,10 @@
 /** # The cost of proofs, and whether their verdicts depend on the solver */
 
 import { execFile } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { CLI } from '../testing/serverProcess.ts';
 import type { Benchmark, BenchOptions, Row, Table } from './benchmark.ts';
 import { findPeers, formatMissing } from './peers.ts';
@@ -35,23 +38,18 @@ const paxosModel = (hosts: number): Subject => ({
   maxSeconds: 60,
 });
 
-const forAnyNumber = (name: string, file: string, maxSeconds: number): Subject => ({
-  name,
-  args: [file, '--hosts', 'any'],
-  maxSeconds,
-});
+const protocol = (name: string) =>
+  [new URL(`../testing/prover/protocols/${name}.js`, import.meta.url), name] as const;
 
-const protocol = (name: string): string =>
-  fileURLToPath(new URL(`../testing/prover/protocols/${name}.js`, import.meta.url));
-
-const TEXTBOOK: readonly Subject[] = [
-  forAnyNumber('lock server', protocol('lockServer'), 10),
-  forAnyNumber('leader election in a ring', protocol('ringLeader'), 10),
-  forAnyNumber('toy consensus', protocol('toyConsensus'), 10),
-  forAnyNumber("Raft's election", protocol('election'), 60),
-  forAnyNumber('Paxos', protocol('paxos'), 120),
-  forAnyNumber('`twoPhase.ts`, with its invariants', example('twoPhase'), 60),
-];
+/** The title, the module and its export, and the goal in seconds. */
+const TEXTBOOK = [
+  ['lock server', ...protocol('lockServer'), 10],
+  ['leader election in a ring', ...protocol('ringLeader'), 10],
+  ['toy consensus', ...protocol('toyConsensus'), 10],
+  ["Raft's election", ...protocol('election'), 60],
+  ['Paxos', ...protocol('paxos'), 120],
+  ['`twoPhase.ts`, with its invariants', pathToFileURL(example('twoPhase')), 'default', 60],
+] as const;
 
 const SOLVERS = [
   { name: 'z3-solver', args: [] },
@@ -204,9 +202,13 @@ export const INFERRED_PROOFS: Benchmark = {
   timeoutMinutes: 20,
   async measure({ quick, runs, numbers: [count = runs] }) {
     const rows: Row[] = [];
-    for (const subject of quick ? TEXTBOOK.slice(0, 1) : TEXTBOOK) {
+    using folder = mkdtempDisposableSync(join(tmpdir(), 'ironfleet-bench-'));
+    const file = join(folder.path, 'system.mjs');
+    for (const [name, url, exported, maxSeconds] of quick ? TEXTBOOK.slice(0, 1) : TEXTBOOK) {
+      writeFileSync(file, `export { ${exported} as default } from ${JSON.stringify(url)};`);
+      const subject = { name, args: [file, '--hosts', 'any'], maxSeconds };
       const proofs = await repeatProof(subject, count, ...ONLY_SAFETY);
-      rows.push([subject.name, summariseField(proofs, 'seconds'), subject.maxSeconds]);
+      rows.push([name, summariseField(proofs, 'seconds'), maxSeconds]);
     }
     return [
       { caption: 'Seconds of processor time', columns: ['protocol', 'seconds', 'goal'], rows },
