@@ -108,7 +108,7 @@ class Search {
     for (let dropped = 0; ;) {
       const { lemmas } = this;
       this.#options.onProgress?.(
-        `inferring invariants: ${lemmas.length} assumed, ${dropped} dropped`,
+        `inferring invariants (--no-infer skips this): ${lemmas.length} in use, ${dropped} discarded`,
       );
       // The latest lemma comes first, so that a false one is dropped before much depends on it.
       const task = this.#tasksWith(lemmas.toReversed()).find((each) => !this.#usesOf(each));
