@@ -217,9 +217,10 @@ test.each([LOCK, RSL, SHT])(
     });
     expect(modules).toContain(hostModule);
     expect(modules.filter((url) => /^dist\/(protocol|refinement)\//.test(url))).toEqual([]);
-    // The command line needs the registry, the settings and `isModule` for its arguments. They load nothing else.
+    // The command line needs the registry, the settings and `isModule` for its arguments, and asks whether it runs from
+    // the archive. These load nothing else.
     const forbidden =
-      /^dist\/harness\/(?!(cli|main)\.js$|commands\/|[\w/]+\/settings\.js$|registry\/registry\.js$|models\/system\.js$)/;
+      /^dist\/harness\/(?!(cli|main)\.js$|commands\/|[\w/]+\/settings\.js$|registry\/registry\.js$|models\/system\.js$|campaign\/threads\/archive\.js$)/;
     expect(modules.filter((url) => forbidden.test(url))).toEqual([]);
     expect(modules.filter((url) => url.includes('fast-check'))).toEqual([]);
   },
