@@ -10,6 +10,6 @@ test("a default check finds EPaxos's bug, and reports how to repeat that", () =>
 
 test.for([1, 2, 3, 4, 5])('a check with seed %i finds that old promises count again', (seed) => {
   const check = () =>
-    reusedBallot.check({ seed, runs: 1_000, settings: { wrong: 'reused-ballot' } });
+    reusedBallot.check({ seed, runs: 2_000, settings: { wrong: 'reused-ballot' } });
   expect(check).toThrow('hosts decide the same value');
 });

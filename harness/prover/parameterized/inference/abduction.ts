@@ -37,7 +37,7 @@ export class Abduction {
   }
 
   get isExhausted(): boolean {
-    return this.#budget < 0;
+    return this.#budget < 0 || this.#candidates.isExhausted;
   }
 
   async prove(claim: Claim, stage: Stage, lemmas: Lemmas): Promise<Proof | Failure> {

@@ -104,16 +104,28 @@ export class Candidates {
   readonly #channels: Subject['channels'];
   /** Unless it is true, only a clause with one fact may be about a field on which the counterexample does not rely. */
   readonly #isLax: boolean;
+  /** The work that tables may still do to find clauses. */
+  #budget: number;
   /** By their source. */
   readonly #lemmas = new Map<string, Lemma>();
   readonly #refuted = new Set<Lemma>();
   /** The rows of states that follow a counterexample which no candidate has excluded. */
   readonly #successors = new Map<Table, Suspect[]>();
 
-  constructor(tables: readonly Table[], channels: Subject['channels'], isLax: boolean) {
+  constructor(
+    tables: readonly Table[],
+    channels: Subject['channels'],
+    isLax: boolean,
+    budget: number,
+  ) {
+    this.#budget = budget;
     this.#tables = tables;
     this.#channels = channels;
     this.#isLax = isLax;
+  }
+
+  get isExhausted(): boolean {
+    return this.#budget < 0;
   }
 
   /** Returns the known lemmas that exclude the example, or else the best new ones. */
@@ -170,13 +182,16 @@ export class Candidates {
     const base = costOfScope(scope) + depth * COSTS.origin;
     // Two facts may be about names, and weigh little.
     const leastWeight = Math.max(WEIGHTS.names[0] * length, length - 2 * (1 - WEIGHTS.names[0]));
-    if (base + leastWeight >= maxCost || leastWeight > maxWeight) return [];
+    if (base + leastWeight >= maxCost || leastWeight > maxWeight || this.isExhausted) return [];
     const isOfPast = depth > 0 && scope.variables.every(({ kind }) => kind === 'entry');
     if (length > 1 && (scope.hasOnlyUnits || (isDerivation && !isOfPast))) return [];
     const isFree = length === 1 || (this.#isLax && length < MAX_LITERALS);
     const mask = isFree ? maskOf(scope, () => true) : relevant;
     const successors = this.#successors.get(table) ?? [];
-    return table.clausesAgainst(row, length, mask).flatMap((literals): readonly Candidate[] => {
+    const { work } = table;
+    const clauses = table.clausesAgainst(row, length, mask);
+    this.#budget -= table.work - work;
+    return clauses.flatMap((literals): readonly Candidate[] => {
       const weight = weightOf(scope, literals);
       const cost = base + weight + (isRelevant(suspect, literals) ? 0 : COSTS.irrelevant);
       if (weight > maxWeight || cost >= maxCost) return [];

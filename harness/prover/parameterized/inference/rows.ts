@@ -128,10 +128,15 @@ function atomsIn(mask: Row): readonly number[] {
 /** The search branches on the nearest of this many rows. */
 const COMPARED_ROWS = 32;
 
+/** Starting a scan takes about as long as reading this many words. */
+const SCAN_OVERHEAD = 100;
+
 export class Table {
   readonly scope: Scope;
   /** The number of facts that may still be sampled. */
   budget = 0;
+  /** The number of words that the search for clauses has read. */
+  work = 0;
   readonly #reader: Reader;
   readonly #buffer: Row;
   readonly #hashes = new Set<number>();
@@ -249,9 +254,14 @@ export class Table {
   /** Visits the rows in which all of the literals are false, until the visitor returns true. */
   #someViolation(literals: readonly Literal[], stops: (row: Row) => boolean): void {
     const columns = this.#columnsOf(literals);
-    for (let index = 0; index * BITS < this.size; index++)
-      for (let word = this.#wordOf(columns, index); word !== 0; word &= word - 1)
+    this.work += SCAN_OVERHEAD;
+    for (let index = 0; index * BITS < this.size; index++) {
+      this.work += columns.length;
+      for (let word = this.#wordOf(columns, index); word !== 0; word &= word - 1) {
+        this.work += this.#buffer.length;
         if (stops(this.#rows[index * BITS + lowestBit(word)] as Row)) return;
+      }
+    }
   }
 
   #wordOf(columns: readonly Int32Array[], index: number): number {

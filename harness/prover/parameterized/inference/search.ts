@@ -60,6 +60,8 @@ const MAX_WEIGHTS = { unit: 1.3, narrow: 3.95, wide: 4.7 };
 const MAX_DROPS = { narrow: 12, wide: 60 };
 /** Of each search: see `abduction.ts`. */
 const MAX_COST = 400_000;
+/** Of each search: see `Table.work`. */
+const MAX_CLAUSE_WORK = 500_000_000;
 
 class Search {
   readonly #prover: Prover;
@@ -79,8 +81,14 @@ class Search {
     const { obligations, invariants, system } = prover.hypothesis;
     this.#prover = prover;
     this.#samples = samples;
-    this.#candidates = new Candidates(samples.tables, system.channels, isLax);
-    this.#abduction = new Abduction(prover, this.#candidates, MAX_COST * (options.effort ?? 1));
+    const { effort = 1 } = options;
+    this.#candidates = new Candidates(
+      samples.tables,
+      system.channels,
+      isLax,
+      MAX_CLAUSE_WORK * effort,
+    );
+    this.#abduction = new Abduction(prover, this.#candidates, MAX_COST * effort);
     this.#options = options;
     this.#roots = obligations.flatMap((obligation) =>
       obligation.goals.map((goal) => taskOf(prover, { obligation, goal }, invariants)),
