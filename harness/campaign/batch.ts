@@ -247,7 +247,7 @@ function shrinkFailure(
     return { ...common, world: programs.world, ...shrunk };
   }
   // The search records no schedule, so the behaviour is run again.
-  const options = { digest: true, signal: heartbeat, stepTimeoutMs };
+  const options = { digest: true, signal: heartbeat, stepTimeoutMs, presumed: first.violation };
   const outcome = behaviours.run(plan, { ...options, schedule: true });
   const { violation: found, schedule, seen, end } = outcome;
   if (wasEndless && found === undefined) return undefined;
@@ -277,7 +277,10 @@ function shrinkFailure(
     return checkPlan() ?? unshrunkFailure(service, testCase, outcome, signal?.aborted === true);
   const replayDifference = isTerminationClause(final.clause)
     ? undefined
-    : findNondeterministicReplay(service.behaviours(shrunk.config), shrunk.schedule, heartbeat);
+    : findNondeterministicReplay(service.behaviours(shrunk.config), shrunk.schedule, {
+        signal: heartbeat,
+        presumed: final,
+      });
   if (replayDifference !== undefined) return nondeterministic(replayDifference);
   return {
     ...common,

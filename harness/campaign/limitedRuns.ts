@@ -17,17 +17,16 @@ export function withLimits(
   limits: RunLimits,
 ): Pick<AnyCampaignService, 'behaviours' | 'usual'> {
   const stopped = { ...outcome, ...endOf(undefined) };
+  const limited = ({ unchecked, ...inner }: Behaviours): Behaviours => ({
+    ...inner,
+    ...(unchecked && { unchecked: () => limited(unchecked()) }),
+    run: (plan, options) =>
+      unlessStopped(() => inner.run(plan, { ...options, ...limits })) ?? stopped,
+    replay: (shorter, options) =>
+      unlessStopped(() => inner.replay(shorter, { ...options, ...limits })) ?? stopped,
+  });
   return {
     usual: defaultConfigFor(service, config),
-    behaviours: (simpler: unknown): Behaviours => {
-      const inner = service.behaviours(simpler);
-      return {
-        ...inner,
-        run: (plan, options) =>
-          unlessStopped(() => inner.run(plan, { ...options, ...limits })) ?? stopped,
-        replay: (shorter, options) =>
-          unlessStopped(() => inner.replay(shorter, { ...options, ...limits })) ?? stopped,
-      };
-    },
+    behaviours: (simpler) => limited(service.behaviours(simpler)),
   };
 }

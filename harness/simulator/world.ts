@@ -107,6 +107,7 @@ interface AnyMonitor {
   readonly ghost: unknown;
   readonly spec: unknown;
   readonly checked: Readonly<Partial<Record<Boundary, number>>>;
+  presumed?: { readonly step: number; readonly clause: string } | undefined;
   checkAll(): void;
 }
 

@@ -46,6 +46,8 @@ export class Monitor<Impl, State, Message, Ghost, Spec> {
    * wrong change is detected later, by `checkHost` at the latest, and perhaps only through one of its effects.
    */
   comparesOnlyChanges = false;
+  /** The clause that a step is expected to violate. See {@link StepMatcher.explain}. */
+  presumed: { readonly step: number; readonly clause: string } | undefined;
   readonly #refinement: Refinement<Impl, State, Message, Ghost, Spec>;
   readonly #checker: HostStepChecker<Impl, State, Message>;
   readonly #system: SystemMonitor<State, Message, Ghost, Spec>;
@@ -147,7 +149,9 @@ export class Monitor<Impl, State, Message, Ghost, Spec> {
     const decoded = this.#checker.checkIo(location, location.host, io);
     const { packet, now, sends } = decoded;
     this.#checker.checked.B1++;
-    const { steps, unsent, handled } = matcher.explain(location, before, decoded, impl, took);
+    const presumed = this.presumed?.step === location.step ? this.presumed.clause : undefined;
+    const explained = matcher.explain(location, before, decoded, impl, took, presumed);
+    const { steps, unsent, handled } = explained;
     if (steps.length === 0) {
       const step = unchanged(before);
       this.#system.observe({ host, action: IDLE, before, packet, now, time, step });

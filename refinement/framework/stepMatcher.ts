@@ -11,7 +11,8 @@
  * If a later step has none, the matcher backtracks: it revises a guess, and explains the steps since then again.
  *
  * A step without an explanation is a violation if no order of the waiting packets explains it, and no older packet comes
- * closer. Otherwise it is undecided.
+ * closer. Otherwise it is undecided. Those searches cost as much as thousands of legal steps, so a rerun may *presume*
+ * a violation instead.
  */
 import { type Action, IDLE } from '../../protocol/framework/action.ts';
 import { choicesOf, guardOf } from '../../protocol/framework/steps.ts';
@@ -88,6 +89,8 @@ const WIDE_TRIES = 3_000;
 const BACKTRACKING_TRIES = 20_000;
 /** The tries for a search in a past step. */
 const PAST_STEP_TRIES = 150;
+/** The tries for each search in a step whose violation is presumed. */
+const PRESUMED_TRIES = 20;
 /** The wider searches take this many of the latest deferred packets. */
 const WIDTHS = [8, 24, MAX_HELD];
 
@@ -123,7 +126,8 @@ export class StepMatcher<Impl, State, Message> {
 
   /**
    * Explains a step that ends in the current state of `impl`. Throws a HostViolation if it cannot, which is an
-   * UndecidedStep if a search has given up. `took` has the steps that the host has named.
+   * UndecidedStep if a search has given up. `took` has the steps that the host has named. If a short search suggests
+   * that the step violates the clause `presumed`, that is thrown, although a longer search might explain the step.
    */
   explain(
     location: StepLocation,
@@ -131,14 +135,34 @@ export class StepMatcher<Impl, State, Message> {
     { packet, now, sends }: DecodedIo<Message>,
     impl: Impl,
     took?: ObservedStep['took'],
+    presumed?: string,
   ): Explanation<State, Message> {
     if (packet) this.#received = appended(this.#received, packet, MAX_HELD);
     const inputs = took?.flatMap((step) => this.#inputOf(location, step) ?? []);
     const observed = { action: location.action, packet, now, sends, inputs };
     const target = this.#targetOf(impl, before);
+    if (presumed !== undefined) {
+      const suspected = this.#suspect(location, before, observed, target, impl);
+      if (suspected?.clause === presumed) throw suspected;
+    }
     const chosen = this.#firstCandidate(before, observed, target, UNLIMITED);
     if (chosen !== undefined) return this.#take(before, observed, chosen);
     return this.#explainThoroughly(location, before, observed, target, impl);
+  }
+
+  /** Returns the likely violation of a step that a short search cannot explain. */
+  #suspect(
+    location: StepLocation,
+    before: State,
+    observed: HostStep<Message>,
+    target: Target<State>,
+    impl: Impl,
+  ): HostViolation | undefined {
+    if (this.#firstCandidate(before, observed, target, { tries: 0 })) return undefined;
+    const search = this.#search(before, observed, target);
+    if (search.run({ tries: PRESUMED_TRIES })) return undefined;
+    const [reordered] = search.allOrders(search.waiting, { tries: PRESUMED_TRIES });
+    return reordered ? undefined : this.#violationAfter(search, location, before, observed, impl);
   }
 
   #inputOf(location: StepLocation, step: string | number): StepInput<Message> | undefined {
@@ -280,24 +304,34 @@ export class StepMatcher<Impl, State, Message> {
     const revised = this.#backtrack(before, observed, target);
     if (revised) return revised;
     const wide = this.#search(before, observed, target);
-    const compare = (state: State) => this.#refinement.compare(impl, state, undefined, before);
     const namedBudget = { tries: WIDE_TRIES };
     const followed = inputs && wide.follow(inputs, namedBudget);
-    if (followed && namedBudget.tries > 0) throw this.#mismatch(location, followed, sends, compare);
+    if (followed && namedBudget.tries > 0)
+      throw this.#mismatch(location, before, followed, sends, impl);
     const found = this.#searchWidely(wide, observed);
     if (found) return this.#take(before, observed, this.#candidateOf(found));
     wide.run(UNLIMITED);
     const needsOlder =
       isCloser(wide.closest, narrow.closest)
       && wide.closest.steps.some(({ packet }) => packet && !narrow.waiting.includes(packet));
+    const violation = this.#violationAfter(wide, location, before, observed, impl);
+    throw budget.tries <= 0 || needsOlder ? new UndecidedStep(location, violation) : violation;
+  }
+
+  /** Compares the host with the closest steps of a search that has failed. */
+  #violationAfter(
+    search: BatchSearch<State, Message>,
+    location: StepLocation,
+    before: State,
+    observed: HostStep<Message>,
+    impl: Impl,
+  ): HostViolation {
     const action = this.#actions.get(observed.action);
     const named = action ? this.#stepsOf(action, before, observed) : [];
-    const closest = wide.closestTo(named);
-    const isDisabled = action !== undefined && named.length === 0 && !wide.isBatch(closest);
-    const violation = isDisabled
+    const closest = search.closestTo(named);
+    return action !== undefined && named.length === 0 && !search.isBatch(closest)
       ? this.#disabled(location, action, before, observed)
-      : this.#mismatch(location, closest, sends, compare);
-    throw budget.tries <= 0 || needsOlder ? new UndecidedStep(location, violation) : violation;
+      : this.#mismatch(location, before, closest, observed.sends, impl);
   }
 
   /** Also tries packets that the host has passed over, and then those that it has handled before. */
@@ -533,13 +567,15 @@ export class StepMatcher<Impl, State, Message> {
   /** Reports a difference from the closest steps that the network cannot explain. */
   #mismatch(
     location: StepLocation,
+    before: State,
     closest: Batch<State, Message>,
     sends: readonly Packet<Message>[],
-    compare: (state: State) => Difference | undefined,
+    impl: Impl,
   ): HostViolation {
     const { steps, state, account } = closest;
+    const compare = () => this.#refinement.compare(impl, state, undefined, before);
     const violation = isBalanced(account)
-      ? new HostViolation(location, STATE_MISMATCH, compare(state), state)
+      ? new HostViolation(location, STATE_MISMATCH, compare(), state)
       : new HostViolation(location, SENDS_MISMATCH, this.#wrongSend(closest, sends), state);
     const names = steps.map(({ action }) => action);
     const [extra] = account.extra;

@@ -57,6 +57,8 @@ export interface Behaviours {
   beside?(alteredSteps: WrongSteps): Behaviours;
   /** Returns a copy in which the implementation runs without checks and without disks. */
   unchecked?(): Behaviours;
+  /** True if B1 searches for the protocol's steps that explain a step of the implementation. */
+  readonly explainsSteps?: boolean;
   /** Coverage items (actions, faults, disabled actions) that are impossible in this configuration. */
   readonly never: readonly string[];
   run(plan: Plan, options?: BehaviourRunOptions): BehaviourOutcome;
@@ -115,6 +117,7 @@ export const behavioursOf = <Impl extends Host, State, Message, Ghost, Spec>(
       return world;
     },
   ),
+  explainsSteps: service.refinement.tolerance !== undefined,
   unchecked: () => createBehaviours(service, 'impl', [], () => new UncheckedCluster(service)),
   beside: (alteredSteps) => {
     const { refinement } = service;
@@ -214,7 +217,8 @@ function createBehaviours<State, Message, Ghost, Spec, Payload, P extends SimPac
       if (isObserved || outcome.violation === undefined) return outcome;
       // That run skipped some comparisons, so the first wrong step may be an earlier one. The digest spares the
       // determinism check a run.
-      const exactOutcome = perform({ ...options, coverage: undefined, digest: true }, simulate);
+      const exact = { ...options, coverage: undefined, digest: true, presumed: outcome.violation };
+      const exactOutcome = perform(exact, simulate);
       return exactOutcome.violation === undefined ? outcome : exactOutcome;
     },
     replay: (schedule, options = {}) => perform(options, (run) => run.replay(schedule)),

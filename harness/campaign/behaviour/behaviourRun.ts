@@ -73,6 +73,11 @@ export interface BehaviourRunOptions {
    * that is most like it. Hosts wait for timers that are not yet due.
    */
   readonly wanted?: readonly unknown[] | undefined;
+  /**
+   * The violation of an earlier run. B1 searches only briefly before it reports the same clause at the same step of a
+   * plan, or at the last event of a schedule. Unless the behaviour is the same, that verdict must be confirmed.
+   */
+  readonly presumed?: { readonly clause: string; readonly place?: StepLocation } | undefined;
   /** Records which states are reached, and may cut the behaviour short. */
   readonly coverage?: StateCoverage | undefined;
   /** Aborts the run, which then throws `Stopped` instead of returning an outcome. */
@@ -98,6 +103,8 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
   /** For each event of a replayed schedule, the links on which it sent packets. */
   #sent: string[][] | undefined;
   #received: unknown[] | undefined;
+  /** The action of the latest step before each event of a replayed schedule. */
+  #actionsBefore: string[] | undefined;
   readonly #recorder: BehaviourRecorder<Payload, P> | undefined;
   readonly #stepsBefore: number[] = [];
   #anyStateSteps = 0;
@@ -123,8 +130,10 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
   }
 
   simulate(plan: Plan): BehaviourOutcome {
-    const { signal, coverage, start } = this.#options;
+    const { signal, coverage, start, presumed } = this.#options;
     this.#world.coverage = coverage;
+    if (presumed?.place)
+      this.#world.monitor.presumed = { step: presumed.place.step, clause: presumed.clause };
     const hasStalled = coverage && ((steps: number) => coverage.hasStalled(steps));
     const simulation = new Simulation(this.#world, plan, signal, hasStalled);
     simulation.onHeal = (fairness) => this.#recordHeal(fairness);
@@ -159,17 +168,19 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
   replay(schedule: Schedule): BehaviourOutcome {
     this.#sent = this.#events && [];
     this.#received = this.#events && [];
+    this.#actionsBefore = this.#events && [];
     let liveness: LivenessResult | undefined;
     const violation = this.#catchViolation(() => {
       const onHeal = (fairness: HealPlan) => this.#recordHeal(fairness);
       const onSent = ({ src, dst }: P) => this.#sent?.at(-1)?.push(linkOf(src, dst));
-      const { signal, asWritten, wanted } = this.#options;
+      const { signal, asWritten, wanted, presumed } = this.#options;
       liveness = replaySchedule(this.#world, schedule, {
         onHeal,
         onSent,
         signal,
         asWritten,
         wanted,
+        presumed: presumed?.clause,
       });
     });
     return this.#outcome(endOf(violation, liveness), emptyFaultCounts());
@@ -291,6 +302,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
           : this.#events && { events: this.#events },
       ...(this.#sent && { sent: this.#sent }),
       ...(this.#received && { received: this.#received }),
+      ...(this.#actionsBefore && { actions: [...this.#actionsBefore, world.lastAction].slice(1) }),
       ...(this.#events && record && { stepsBefore: this.#stepsBefore }),
       transcript: this.#options.transcript && record ? transcriptOf(record) : [],
       ...(record && { record, roles: this.#roles(record) }),
@@ -326,6 +338,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
         this.#events?.push(toScheduledEvent(event, world));
         if (recorder !== undefined) this.#stepsBefore.push(recorder.count);
         this.#sent?.push([]);
+        this.#actionsBefore?.push(world.lastAction);
         this.#received?.push(event.type === 'step' ? event.packet?.msg : undefined);
         if (event.type === 'send') digest?.packet(event.packet);
         recorder?.event(event);

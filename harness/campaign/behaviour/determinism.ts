@@ -36,9 +36,11 @@ export function findNondeterminism(
 export function findNondeterministicReplay(
   behaviours: Behaviours,
   schedule: Schedule,
-  signal?: Signal,
+  shared: Pick<BehaviourRunOptions, 'signal' | 'presumed'>,
 ): CampaignFailure['refusal'] | undefined {
-  const difference = compareRuns((options) => behaviours.replay(schedule, { ...options, signal }));
+  const difference = compareRuns((options) =>
+    behaviours.replay(schedule, { ...options, ...shared }),
+  );
   return behaviours.impurity?.() ?? difference;
 }
 

@@ -106,6 +106,8 @@ interface BehaviourOutputs {
   readonly sent?: readonly SentLinks[];
   /** For each event of a replayed schedule, the payload of the packet that it received, if any. */
   readonly received?: readonly unknown[];
+  /** For each event of a replayed schedule, the action of the latest step after it. */
+  readonly actions?: readonly string[];
   /** The complete behaviour. */
   readonly record?: BehaviourRecord;
   /** For each event of the schedule, the number of the record's steps before it. */

@@ -148,6 +148,8 @@ interface ReplayOptions<P> {
    * For each event, the payload that it should receive. Setting this allows substitute packets and waits for timers.
    */
   readonly wanted?: readonly unknown[] | undefined;
+  /** The clause that the last event is expected to violate. */
+  readonly presumed?: string | undefined;
 }
 
 /**
@@ -157,12 +159,16 @@ interface ReplayOptions<P> {
 export function replaySchedule<Payload, P extends SimPacket<Payload>>(
   world: SimWorld<Payload, P>,
   { events, thenFair, healsAt }: Schedule,
-  { onHeal, onSent, signal, asWritten = false, wanted }: ReplayOptions<P>,
+  { onHeal, onSent, signal, asWritten = false, wanted, presumed }: ReplayOptions<P>,
 ): Simulation<Payload, P>['livenessResult'] {
   const replayer = new Replayer(world, onSent, asWritten);
   // The clock readings after healing are fixed, so a wait would put timers beyond them.
   replayer.waitsForTimers = wanted !== undefined && thenFair === undefined;
-  for (const [index, event] of events.entries()) replayer.apply(event, wanted?.[index]);
+  for (const [index, event] of events.entries()) {
+    if (presumed !== undefined && index === events.length - 1)
+      world.monitor.presumed = { step: world.seen.steps, clause: presumed };
+    replayer.apply(event, wanted?.[index]);
+  }
   world.checkAll();
   if (thenFair === undefined) return undefined;
   const fairness = healsAt === undefined ? thenFair : replayer.advanceTo(healsAt, thenFair);

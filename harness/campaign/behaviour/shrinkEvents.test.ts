@@ -23,6 +23,15 @@ test('removing a send also removes its receive and everything that depends on it
   expect(without(1)).toEqual([step('a'), step('a')]);
 });
 
+test('the causal past of the last event has no later step of a sender, and no other host', () => {
+  const all = [{ restart: 'd' }, { restart: 'b' }, ...ALL];
+  const events = new EventList(all, [[], [], ...SENT]);
+  const pastWithout = (removed) =>
+    events.filter(events.inCausalPast((_, index) => index !== removed));
+  expect(pastWithout(-1)).toEqual([all[1], step('a'), step('a'), step('b', 'a'), step('c', 'b')]);
+  expect(pastWithout(3)).toEqual([]);
+});
+
 test('a replayed packet still refers to the same original', () => {
   const repeats = { from: 'eve', to: 'c', repeats: { src: 'a', dst: 'b', back: 2 } };
   const events = new EventList([...ALL.slice(0, 3), repeats], [...SENT.slice(0, 3), ['eve>c']]);

@@ -30,27 +30,58 @@ function withPacket(event: ScheduledEvent, back: number): ScheduledEvent {
   return { ...event, receives: { ...event.receives, back } };
 }
 
+const hostOf = (event: ScheduledEvent): string =>
+  'step' in event
+    ? event.step
+    : 'restart' in event
+      ? event.restart
+      : 'disk' in event
+        ? event.disk
+        : '';
+
+type EventPredicate = (event: ScheduledEvent, index: number) => boolean;
+
 export class EventList {
   readonly all: readonly ScheduledEvent[];
   readonly #sent: readonly SentLinks[];
   /** For each event, the position of its packet among all packets sent on that link. */
   readonly #packetPositions: readonly (number | undefined)[];
+  /** For each event, the index of the event that sent its packet. */
+  readonly #senders: (number | undefined)[] = [];
 
   /** `sent` has, for each event, the links on which it sent packets. */
   constructor(all: readonly ScheduledEvent[], sent: readonly SentLinks[]) {
     this.all = all;
     this.#sent = sent;
-    const counts = new Map<string, number>();
+    const senders = new Map<string, number[]>();
     this.#packetPositions = all.map((event, index) => {
       const used = packetUsedBy(event);
-      const position = used && (counts.get(used.link) ?? 0) - 1 - used.back;
-      for (const link of sent[index] ?? []) counts.set(link, (counts.get(link) ?? 0) + 1);
+      const onLink = (used && senders.get(used.link)) ?? [];
+      const position = used && onLink.length - 1 - used.back;
+      this.#senders.push(onLink[position ?? -1]);
+      for (const link of sent[index] ?? []) senders.getOrInsert(link, []).push(index);
       return position;
     });
   }
 
+  /** Narrows a predicate to the events that happen before the last one, in Lamport's sense. */
+  inCausalPast(predicate: EventPredicate): EventPredicate {
+    const stays: boolean[] = [];
+    for (const [index, event] of this.all.entries())
+      stays.push(predicate(event, index) && stays[this.#senders[index] ?? -1] !== false);
+    const past = new Set([stays.length - 1]);
+    const hosts = new Set<string>();
+    for (const [index, event] of [...this.all.entries()].reverse()) {
+      const host = hostOf(event);
+      if (!stays[index] || !(past.has(index) || hosts.has(host) || 'heal' in event)) continue;
+      past.add(index).add(this.#senders[index] ?? index);
+      if (host) hosts.add(host);
+    }
+    return (_, index) => stays[index] === true && past.has(index);
+  }
+
   /** Returns the events that satisfy the predicate and whose packets are still sent. */
-  filter(predicate: (event: ScheduledEvent, index: number) => boolean): ScheduledEvent[] {
+  filter(predicate: EventPredicate): ScheduledEvent[] {
     const kept: ScheduledEvent[] = [];
     /** By link, the new position of each packet, or `undefined` if it is no longer sent. */
     const positions = new Map<string, (number | undefined)[]>();

@@ -7,21 +7,27 @@
  * action or sender. Clocks are frozen where possible, so that no host acts on a timeout. Then the
  * rewrites of `rewrites.ts` remove detours, which the removal of events alone cannot.
  *
+ * An implementation's steps are expensive to check, and most expensive to refuse. So if one of them is the violation,
+ * each candidate is cut to that step's causal past, previewed without checks, and refused after a short search.
+ *
  * The configuration is moved as close to the default as possible, with the fewest hosts and clients. `shrinkAll`
  * alternates between that (`simplerConfig`) and the removal of events (`Shrinker.cut`), until no event is removed.
  */
 import { hash } from 'node:crypto';
 import { z } from '../../../impl/zod.ts';
+import { IDLE } from '../../../protocol/framework/action.ts';
 import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import { neededSteps } from '../../record/dependencies.ts';
 import type { Plan } from '../../simulator/faults/plan.ts';
+import { isTerminationClause } from '../../simulator/supervision/stepTimeout.ts';
 import type { Behaviours } from '../behaviour/behaviour.ts';
 import type { BehaviourRunOptions } from '../behaviour/behaviourRun.ts';
 import type { BehaviourOutcome } from '../behaviour/outcome.ts';
 import type { Schedule, ScheduledEvent } from '../behaviour/schedule.ts';
 import { EventList, withNamesSwapped, withoutNumbered } from '../behaviour/shrinkEvents.ts';
 import type { AnyCampaignService, TestCase } from '../services.ts';
+import { type Preview, previewOf } from './preview.ts';
 import {
   type Rewrite,
   withChoiceChanged,
@@ -39,6 +45,8 @@ const EVENT_BUDGET = 1_000_000;
  * large, and most of its events are needed for counting.
  */
 const CHEAP_EVENTS = 100;
+/** What an event costs in a replay without checks. With them, it and its step cost 2. */
+const PREVIEW_COST = 0.4;
 /** Up to this many events, every window and every pair is tried. The cost of that is cubic in the number of events. */
 const MAX_EXHAUSTIVE_EVENTS = 24;
 /** Up to this many events, rewrites are tried, at a quadratic cost. Above it, shrinking ends early. */
@@ -94,14 +102,40 @@ export const shrink = (
 /** Like {@link shrink}, but also simplifies the configuration. */
 export function shrinkAll(
   service: Pick<AnyCampaignService, 'behaviours' | 'usual'>,
-  { config, plan }: Partial<TestCase<unknown>>,
+  testCase: Partial<TestCase<unknown>>,
   schedule: Schedule,
   target: ShrinkTarget,
   signal?: Signal,
   onProgress?: (events: number) => void,
 ): ShrinkResult & { readonly config: unknown } {
-  onProgress?.(schedule.events.length);
-  const shrinker = new Shrinker(service.behaviours(config), schedule, signal, onProgress);
+  const behaviours = service.behaviours(testCase.config);
+  const shrinkWith = (presumed: BehaviourRunOptions['presumed']) => {
+    onProgress?.(schedule.events.length);
+    const shrinker = new Shrinker(behaviours, schedule, { signal, onProgress, presumed });
+    return runRounds(service, testCase, shrinker, target);
+  };
+  if (!isOfLastStep(behaviours, target)) return shrinkWith(undefined);
+  // Only the result is refused by the full search. If that explains its last step, shrinking starts again.
+  const result = shrinkWith(target);
+  const outcome = service.behaviours(result.config).replay(result.schedule, { schedule: true });
+  return outcome.violation?.clause === result.outcome.violation?.clause
+    ? { ...result, outcome }
+    : shrinkWith(undefined);
+}
+
+/** True if an implementation of a description takes a wrong step. Such a counterexample ends with that step. */
+const isOfLastStep = (
+  { explainsSteps }: Behaviours,
+  violation: ShrinkTarget | undefined,
+): boolean =>
+  explainsSteps === true && violation?.boundary === 'B1' && !isTerminationClause(violation.clause);
+
+function runRounds(
+  service: Pick<AnyCampaignService, 'behaviours' | 'usual'>,
+  { config, plan }: Partial<TestCase<unknown>>,
+  shrinker: Shrinker,
+  target: ShrinkTarget,
+): ShrinkResult & { readonly config: unknown } {
   const { violation } = shrinker.best.outcome;
   if (violation === undefined) return { ...shrinker.best, config };
   const wanted = violation.clause === target.clause ? target : violation;
@@ -110,6 +144,7 @@ export function shrinkAll(
   let round = 0;
   for (const matches of isLiveness ? [hasSameInvariant] : [hasSameClause, hasSameInvariant]) {
     shrinker.accepts = (found) => matches(found, wanted);
+    shrinker.cutIdleSteps();
     shrinker.cutBeforeLeap();
     if (plan?.counting) shrinker.cheapEvents = CHEAP_EVENTS;
     // Round 0 may simplify the configuration only coarsely, so a second round always follows.
@@ -150,7 +185,7 @@ function simplerConfig(
   // First reduces only the counts, and then tries the defaults for all other fields at once.
   const fewer = simplify(config, withCountsOf(defaults, config), accepts);
   const simpler = withCountsOf(fewer, defaults);
-  const behaviours = behavioursIfValid(service, simpler);
+  const behaviours = equal(simpler, fewer) ? undefined : behavioursIfValid(service, simpler);
   return behaviours !== undefined && shrinker.tryConfiguration(behaviours) ? simpler : fewer;
 }
 
@@ -190,6 +225,13 @@ const invariantOf = (clause: string): string => clause.split(': ', 1)[0] ?? clau
 interface Attempt extends Pick<BehaviourRunOptions, 'wanted'> {
   /** Changes to the schedule besides its events. */
   readonly changes?: Partial<Schedule>;
+  /** If true, the schedule is checked even if its last step is of another kind. */
+  readonly skipsPreview?: boolean;
+}
+
+interface ShrinkerOptions extends Pick<BehaviourRunOptions, 'presumed'> {
+  readonly signal: Signal | undefined;
+  readonly onProgress: ((events: number) => void) | undefined;
 }
 
 class Shrinker {
@@ -201,6 +243,9 @@ class Shrinker {
   #events: EventList;
   readonly #signal: Signal | undefined;
   readonly #onProgress: ((events: number) => void) | undefined;
+  readonly #presumed: BehaviourRunOptions['presumed'];
+  readonly #isOfLastStep: boolean;
+  readonly #previews = new WeakMap<ShrinkResult, Preview | undefined>();
   #budget = EVENT_BUDGET;
   /** The violations of the schedules that were rejected, by digest. Passes repeat many attempts. */
   #rejected = new Map<string, ShrinkTarget | undefined>();
@@ -208,14 +253,15 @@ class Shrinker {
   constructor(
     behaviours: Behaviours,
     schedule: Schedule,
-    signal: Signal | undefined,
-    onProgress: ((events: number) => void) | undefined,
+    { signal, onProgress, presumed }: ShrinkerOptions,
   ) {
+    this.#presumed = presumed;
     this.#behaviours = behaviours;
     this.#signal = signal;
     this.#onProgress = onProgress;
-    const outcome = behaviours.replay(schedule, { schedule: true });
+    const outcome = behaviours.replay(schedule, { schedule: true, presumed });
     this.best = { schedule, outcome };
+    this.#isOfLastStep = isOfLastStep(behaviours, outcome.violation);
     this.#events = eventsOf(schedule, outcome);
   }
 
@@ -253,6 +299,20 @@ class Shrinker {
     for (let index = 0; index < this.size && !this.isExhausted; index++) {
       this.#tryIf(withPreviousClock(this.#events.all, index));
     }
+  }
+
+  /** Tries to remove the idle steps of an implementation. A host's first step stays, because it sets the timers. */
+  cutIdleSteps(): void {
+    if (!this.#behaviours.explainsSteps) return;
+    const { actions = [] } = this.best.outcome;
+    const started = new Set<string>();
+    this.#keep((event, index) => {
+      if ('restart' in event) started.delete(event.restart);
+      if (!('step' in event)) return true;
+      const isFirst = !started.has(event.step);
+      started.add(event.step);
+      return isFirst || actions[index] !== IDLE;
+    });
   }
 
   /** Tries to begin with the last leap that is needed, because a raised packet depends on no earlier event. */
@@ -297,13 +357,22 @@ class Shrinker {
     for (let size = maxSize; size >= 1; size--) this.#cutWindows(size, 1);
   }
 
-  /** Tries to remove each event, while the receivers of its packets get substitutes. */
+  /**
+   * Tries to remove each event, while the receivers of its packets get substitutes. In a short schedule no preview
+   * decides, so that every remaining event is needed.
+   */
   #cutSenders(): void {
-    this.#rewrite((events, index) => [events.toSpliced(index, 1)]);
+    this.#rewrite(
+      (events, index) => [events.toSpliced(index, 1)],
+      this.size <= MAX_EXHAUSTIVE_EVENTS,
+    );
   }
 
   /** Tries the rewrites at each event, from the last to the first. */
-  #rewrite(rewritesAt: (events: Rewrite, index: number) => Iterable<Rewrite>): void {
+  #rewrite(
+    rewritesAt: (events: Rewrite, index: number) => Iterable<Rewrite>,
+    skipsPreview = false,
+  ): void {
     for (let index = this.size - 1; index >= 0 && !this.isExhausted; index--) {
       if (index >= this.size) continue;
       const { received = [] } = this.best.outcome;
@@ -311,7 +380,7 @@ class Shrinker {
       for (const rewrite of rewritesAt(current, index)) {
         const events = rewrite.map(({ event }) => event);
         const wanted = rewrite.map((each) => each.received);
-        if (this.#try(events, { wanted })) break;
+        if (this.#try(events, { wanted, skipsPreview })) break;
       }
     }
   }
@@ -349,7 +418,8 @@ class Shrinker {
     if (!equal(behaviours.channels, before.channels)) return false;
     this.#behaviours = behaviours;
     this.#rejected = new Map();
-    if (this.#try(this.#events.all) || (plan !== undefined && this.#search(plan))) return true;
+    const isSame = this.#try(this.#events.all, { skipsPreview: true });
+    if (isSame || (plan !== undefined && this.#search(plan))) return true;
     this.#behaviours = before;
     this.#rejected = rejected;
     return false;
@@ -360,9 +430,12 @@ class Shrinker {
     // Running long behaviours costs more time than it saves.
     if (steps > MAX_STEPS) return false;
     for (let seed = plan.seed; seed < plan.seed + SEARCHES && !this.isExhausted; seed++) {
-      const { seen, schedule } = this.#behaviours.run({ ...plan, seed, steps }, { schedule: true });
+      const { seen, schedule, violation } = this.#behaviours.run(
+        { ...plan, seed, steps },
+        { schedule: true },
+      );
       this.#budget -= seen.steps;
-      if (schedule !== undefined && this.#try(schedule.events)) return true;
+      if (violation && schedule && this.#try(schedule.events, { skipsPreview: true })) return true;
     }
     return false;
   }
@@ -442,7 +515,9 @@ class Shrinker {
 
   #keep(predicate: (event: ScheduledEvent, index: number) => boolean): void {
     if (this.isExhausted) return;
-    const events = this.#events.filter(predicate);
+    const events = this.#events.filter(
+      this.#isOfLastStep ? this.#events.inCausalPast(predicate) : predicate,
+    );
     if (events.length < this.size) this.#try(events);
   }
 
@@ -451,10 +526,25 @@ class Shrinker {
   }
 
   #replay(schedule: Schedule, options: BehaviourRunOptions): BehaviourOutcome {
-    const outcome = this.#behaviours.replay(schedule, { ...options, schedule: true });
+    const outcome = this.#behaviours.replay(schedule, {
+      ...options,
+      schedule: true,
+      presumed: this.#presumed,
+    });
     const { length } = schedule.events;
     this.#budget -= (length + outcome.seen.steps) * Math.max(1, length / this.cheapEvents);
     return outcome;
+  }
+
+  #passesPreview(schedule: Schedule, wanted: Attempt['wanted']): boolean {
+    const unchecked = this.#isOfLastStep ? this.#behaviours.unchecked?.() : undefined;
+    if (unchecked === undefined) return true;
+    const preview = this.#previews.getOrInsertComputed(this.best, (best) =>
+      previewOf(best.outcome, unchecked.replay(best.schedule, { schedule: true })),
+    );
+    if (preview === undefined) return true;
+    this.#budget -= PREVIEW_COST * schedule.events.length;
+    return preview(unchecked.replay(schedule, { schedule: true, wanted }));
   }
 
   #tryIf(events: readonly ScheduledEvent[] | undefined): void {
@@ -462,7 +552,10 @@ class Shrinker {
   }
 
   /** Adopts these events if their violation is accepted and the schedule does not grow. */
-  #try(events: readonly ScheduledEvent[], { changes, wanted }: Attempt = {}): boolean {
+  #try(
+    events: readonly ScheduledEvent[],
+    { changes, wanted, skipsPreview }: Attempt = {},
+  ): boolean {
     if (this.isExhausted) return false;
     const schedule = { ...this.#scheduleOf(events), ...changes };
     const key = hash('sha1', JSON.stringify([schedule, wanted !== undefined]), 'base64');
@@ -470,6 +563,10 @@ class Shrinker {
       found !== undefined && this.accepts(found);
     // A rejected schedule is replayed only if `accepts` has since been relaxed to allow its violation.
     if (this.#rejected.has(key) && !isAccepted(this.#rejected.get(key))) return false;
+    if (!skipsPreview && !this.#passesPreview(schedule, wanted)) {
+      this.#rejected.set(key, undefined);
+      return false;
+    }
     const outcome = this.#replay(schedule, { wanted });
     const { violation: found } = outcome;
     if (!isAccepted(found)) {

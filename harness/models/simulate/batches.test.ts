@@ -1,5 +1,6 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { behavioursOf } from '../../campaign/behaviour/behaviour.ts';
+import { shrink } from '../../campaign/counterexamples/shrink.ts';
 import { decode, defineMessages, defineSystem, encode } from '../../index.ts';
 import { NO_FAULTS } from '../../simulator/faults/faults.ts';
 import { namesOf } from '../../simulator/names.ts';
@@ -9,9 +10,12 @@ import { SystemInstance } from './instance.ts';
 const messages = defineMessages({ item: { n: 'number' }, ask: {} });
 const ITEM = { type: 'item', n: 0 };
 
-function run({ description }, faults = {}, seed = 1) {
-  const behaviours = behavioursOf(new SystemInstance(compile(description), namesOf(2), {}).hosts());
-  return behaviours.run({ seed, steps: 300, faults: { ...NO_FAULTS, latency: 5, ...faults } });
+const behavioursFor = ({ description }) =>
+  behavioursOf(new SystemInstance(compile(description), namesOf(2), {}).hosts());
+
+function run(system, faults = {}, seed = 1) {
+  const plan = { seed, steps: 300, faults: { ...NO_FAULTS, latency: 5, ...faults } };
+  return behavioursFor(system).run(plan, { schedule: true });
 }
 
 describe('a guess is revised', () => {
@@ -92,7 +96,7 @@ describe('a guess is revised', () => {
 
 describe('a batch in an order that the state does not show', () => {
   const mixed = (hash, n) => (hash * 31 + n) % 1_000_003;
-  const folding = (size, { names = false, error = 0 } = {}) =>
+  const folding = (size, { names = false, error = 0, rightBatches = 0 } = {}) =>
     defineSystem({
       name: 'fold',
       hosts: 2,
@@ -115,6 +119,7 @@ describe('a batch in an order that the state does not show', () => {
         create: ({ me, hosts, next }) => ({
           hash: 0,
           queue: [],
+          batches: 0,
           start: (world) => me === hosts[1] && world.set('make', 10),
           timer(_, world) {
             world.set('make', 10);
@@ -126,8 +131,9 @@ describe('a batch in an order that the state does not show', () => {
           act(world) {
             if (this.queue.length < size) return undefined;
             const batch = this.queue.splice(0).sort((a, b) => ((b.n * 7) % 11) - ((a.n * 7) % 11));
+            const isWrong = ++this.batches > rightBatches;
             for (const { id, n } of batch) {
-              this.hash = mixed(this.hash, n) + error;
+              this.hash = mixed(this.hash, n) + (isWrong ? error : 0);
               if (names) world.took(id);
             }
             return 'batch';
@@ -146,6 +152,32 @@ describe('a batch in an order that the state does not show', () => {
   ])('%s', (_, size, options, result) => {
     const { violation, undecidedAction } = run(folding(size, options));
     expect(violation?.boundary ?? undecidedAction).toBe(result);
+  });
+
+  test('is not shrunk to a legal batch that a short search cannot explain', () => {
+    const system = folding(5, { error: 0.5, rightBatches: 1 });
+    const behaviours = behavioursFor(system);
+    const { schedule, violation } = run(system);
+    const sizes = [];
+    const shrunk = shrink(behaviours, schedule, violation, undefined, (size) => sizes.push(size));
+    // The first result was such a batch, so shrinking began again.
+    expect(sizes.filter((size) => size === schedule.events.length)).toHaveLength(2);
+    expect(behaviours.replay(shrunk.schedule).violation?.clause).toBe(violation.clause);
+    expect(shrunk.outcome.actions.filter((action) => action === 'batch')).toHaveLength(2);
+  });
+
+  test('is shrunk as far with previews, which spare most checked replays', () => {
+    const system = folding(3, { error: 0.5 });
+    const { schedule, violation } = run(system, { duplication: 0.3 });
+    const shrinkIn = (behaviours) => {
+      const replay = vi.fn(behaviours.replay);
+      const { events } = shrink({ ...behaviours, replay }, schedule, violation).schedule;
+      return { size: events.length, replays: replay.mock.calls.length };
+    };
+    const previewed = shrinkIn(behavioursFor(system));
+    const checked = shrinkIn({ ...behavioursFor(system), unchecked: undefined });
+    expect(previewed.size).toBe(checked.size);
+    expect(previewed.replays).toBeLessThan(checked.replays / 2);
   });
 
   test('is NOT GREEN if it is undecided, with the remedy', () => {
