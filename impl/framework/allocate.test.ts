@@ -21,6 +21,12 @@ test('each layer wraps a long payload without copying it', () => {
   expect(value.every((byte) => byte === 7)).toBe(true);
 });
 
+test('a payload that is almost long is wrapped too, and has little padding', () => {
+  const value = filled(1_000_000);
+  expect(allocateAround(value, 24, 0).buffer).toBe(value.buffer);
+  expect(value.buffer.byteLength).toBeLessThan(1.1 * value.length);
+});
+
 test('padding is handed out only once, so bytes in use are never overwritten', () => {
   const value = filled(LONG_BYTES.value);
   const first = allocateAround(value, 10, 0);

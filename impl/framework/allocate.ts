@@ -51,17 +51,23 @@ export const LONG_BYTES = new Limit(1024 * 1024, {
 /** Spare bytes on each side of a long payload. */
 export const PADDING_BYTES = 64 * 1024;
 
+/**
+ * A payload of this share of `LONG_BYTES` is padded too, by a share of its own length. Each buffer that it saves would
+ * bring the next full garbage collection closer.
+ */
+const MEDIUM = { lengthShare: 1 / 8, paddingShare: 1 / 32 };
+
+const isPadded = (length: number): boolean => length >= MEDIUM.lengthShare * LONG_BYTES.value;
+
 /** The range of each padded buffer that is in use. */
 const inUse = new WeakMap<ArrayBufferLike, { from: number; to: number }>();
 
-/** Returns `length` uninitialised bytes, with padding if there are at least `LONG_BYTES`. */
+/** Returns `length` uninitialised bytes, with padding unless they are short. */
 export function allocatePadded(length: number): Buffer {
-  if (length < LONG_BYTES.value) return Buffer.allocUnsafe(length);
-  const bytes = Buffer.from(
-    new ArrayBuffer(PADDING_BYTES + length + PADDING_BYTES),
-    PADDING_BYTES,
-    length,
-  );
+  if (!isPadded(length)) return Buffer.allocUnsafe(length);
+  const padding =
+    length < LONG_BYTES.value ? Math.ceil(MEDIUM.paddingShare * length) : PADDING_BYTES;
+  const bytes = Buffer.from(new ArrayBuffer(padding + length + padding), padding, length);
   keepOnly(bytes, true);
   return bytes;
 }
@@ -77,7 +83,7 @@ export function keepOnly({ buffer, byteOffset, length }: Uint8Array, isNew = fal
  */
 export function allocateAround(bytes: Uint8Array, before: number, after: number): Uint8Array {
   const { buffer, byteOffset, length } = bytes;
-  const used = length < LONG_BYTES.value ? undefined : inUse.get(buffer);
+  const used = isPadded(length) ? inUse.get(buffer) : undefined;
   const from = byteOffset - before;
   const size = before + length + after;
   const isFree =

@@ -80,7 +80,8 @@ function tlsHandshake(
   const secureContext = secureContextOf(me);
   return {
     dial(server, listener) {
-      const socket = connectWithSharedReads((reads) =>
+      const reader = newServerReader();
+      const socket = connectWithSharedReads(reader, (reads) =>
         connectTls({
           ...connectOptions(server),
           ...reads,
@@ -107,7 +108,7 @@ function tlsHandshake(
             : undefined;
         if (typeof unexpectedPeer === 'string') opening.succeed(unexpectedPeer);
         else if (rejection) opening.fail(rejection.reason, rejection.detail);
-        else opening.succeed(server.endPoint);
+        else opening.succeed(server.endPoint, reader);
       });
       return opening;
     },
@@ -134,14 +135,15 @@ function plainHandshake(me: Credentials, limits: TransportLimits): Handshake {
     dial(server, listener) {
       // Another server may have taken over an old address, and only TLS would detect that.
       const lookup = socketLookup({ acceptsStale: false });
-      const socket = connectWithSharedReads((reads) =>
+      const reader = newServerReader();
+      const socket = connectWithSharedReads(reader, (reads) =>
         connectTcp({ ...connectOptions(server), ...reads, lookup }),
       );
       const opening = new PendingConnection(socket, limits, listener, describe(server), 'connect');
       socket.once('connect', () => {
         configureSocket(socket);
         socket.write(encodeFrame(me.publicKey));
-        opening.succeed(server.endPoint);
+        opening.succeed(server.endPoint, reader);
       });
       return opening;
     },
@@ -253,21 +255,26 @@ const connectOptions = ({ host, port }: ServerIdentity) => ({
 
 const addressOf = (socket: Socket): string => `${socket.remoteAddress}:${socket.remotePort}`;
 
+const newServerReader = (): FrameReader => Object.assign(new FrameReader(), { isTrusted: true });
+
 // Node allocates 64 KiB for each socket read, however little arrives. So outgoing connections share one read buffer.
-// The data is copied out, because messages are retained for a while. Node has no such option for accepted sockets.
+// The data is copied out, because messages are retained for a while, unless the connection's reader copies it anyway.
+// Node has no such option for accepted sockets.
 
 const readBuffer = Buffer.allocUnsafeSlow(64 * 1024);
 
 /**
  * Connects a socket that uses the shared buffer and still emits `data`. Data is lost while there is no listener, so
- * attach one as soon as the socket connects.
+ * attach one as soon as the socket connects. It must pass the data to `reader` before it returns.
  */
-export function connectWithSharedReads<S extends Socket>(
+function connectWithSharedReads<S extends Socket>(
+  reader: FrameReader,
   connect: (options: { readonly onread: OnReadOpts }) => S,
 ): S {
   const callback = (length: number): true => {
-    const chunk = Buffer.allocUnsafe(length);
-    readBuffer.copy(chunk, 0, 0, length);
+    const isShared = reader.copies(length);
+    const chunk = isShared ? readBuffer.subarray(0, length) : Buffer.allocUnsafe(length);
+    if (!isShared) readBuffer.copy(chunk, 0, 0, length);
     socket.emit('data', chunk);
     return true;
   };

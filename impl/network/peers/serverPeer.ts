@@ -258,6 +258,7 @@ export class ServerPeer extends Peer<ServerContext> implements ConnectionListene
   attach(opened: IdentifiedSocket): void {
     const { inboxes, counters, limits, helloExchange } = this.context;
     opened.reader.limit = Math.max(limits.payloadBytes, PROBE_BYTES);
+    opened.reader.isTrusted = true;
     const connection = new PeerConnection(opened, inboxes, counters, this);
     const tookSignals = this.#hello?.takesSignals === true && this.#rejection === undefined;
     if (this.takesSignals && tookSignals) connection.flow.expectSignals();

@@ -5,7 +5,7 @@
  * reader's limit is valid.
  *
  * Follows the framing of IoFramework.cs of IronFleet. Unlike there, the reader rejects lengths above its limit, and
- * allocates according to the bytes received instead of the declared length.
+ * allocates according to the bytes received instead of the length that a client declares.
  */
 
 import { allocatePadded } from '../../framework/allocate.ts';
@@ -138,11 +138,13 @@ function copy(
  * {@link next} until it returns `undefined`.
  *
  * A payload within one chunk is a view of that chunk. A payload that spans chunks is copied once, or a few times if the
- * chunks are small.
+ * chunks are small and the peer is not trusted.
  */
 export class FrameReader {
   /** The longest payload that is accepted, in bytes. It may change between frames. */
   limit: number;
+  /** If true, a frame is allocated in full as soon as its length is known. */
+  isTrusted = false;
   #failure: string | undefined;
   #chunk: Uint8Array = EMPTY;
   #offset = 0;
@@ -162,6 +164,12 @@ export class FrameReader {
   /** How many bytes of memory are held for a frame that is not complete yet. */
   get incomplete(): number {
     return Math.min(this.#partial.length, 2 * this.#filled);
+  }
+
+  /** True if a chunk of this length only adds to an incomplete frame. The reader then copies it, and keeps no view. */
+  copies(chunkBytes: number): boolean {
+    if (this.#filled < HEADER_BYTES || this.#chunk !== EMPTY) return false;
+    return this.#filled + chunkBytes <= HEADER_BYTES + readLength(this.#partial, 0);
   }
 
   feed(chunk: Uint8Array): void {
@@ -207,7 +215,8 @@ export class FrameReader {
       const filled = this.#filled + count;
       if (filled > this.#partial.length) {
         const doubled = Math.max(filled, 2 * this.#partial.length);
-        const allocatesAll = doubled >= targetLength || doubled >= FULL_ALLOCATION_BYTES;
+        const allocatesAll =
+          this.isTrusted || doubled >= Math.min(targetLength, FULL_ALLOCATION_BYTES);
         const grown = allocatesAll ? allocatePadded(targetLength) : new Uint8Array(doubled);
         copy(this.#partial, 0, this.#filled, grown, 0);
         this.#partial = grown;

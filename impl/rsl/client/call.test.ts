@@ -3,6 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { FakeReplicas, replyTo } from '../../../harness/dev/testing/rsl/fakeReplicas.ts';
 import { VirtualTimers } from '../../../harness/simulator/clients/virtualTimers.ts';
 import { RequestAbortedError, type RequestError } from '../../client/errors.ts';
+import { LinkedList } from '../../client/linkedList.ts';
+import { RslCall } from './call.ts';
 import { RslClient } from './client.ts';
 
 const DELAY = 10;
@@ -22,6 +24,18 @@ function setUp() {
     );
   return { timers, replicas, client, stop, listeners, submit };
 }
+
+test.for([
+  [900, true],
+  [500, false],
+])('a reply of %d bytes in a buffer of 1,000 keeps that buffer: %s', async ([length, keeps]) => {
+  const received = new Uint8Array(1_000).fill(7, 24).subarray(24, 24 + length);
+  const { promise, resolve } = Promise.withResolvers<Uint8Array>();
+  new RslCall({ open: new LinkedList() }, { resolve }).replied(received);
+  const reply = await promise;
+  expect(reply).toEqual(received);
+  expect(reply.buffer === received.buffer).toBe(keeps);
+});
 
 describe('an abort signal', () => {
   test('can be shared by many requests, some of them answered', async () => {
