@@ -12,9 +12,10 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { RecordParts } from '../framework/durable.ts';
 import type { Io } from '../framework/io.ts';
 import type { AcceptorContext } from './acceptor.ts';
+import { isSignificantProgress } from './constants.ts';
 import { encodeLocalRecord } from './journal.ts';
 import { type Message, marshal } from './messages.ts';
-import { type CaptureContext, isSignificantProgress, tryCapture } from './snapshot.ts';
+import { type CaptureContext, tryCapture } from './snapshot.ts';
 
 type CheckpointContext = AcceptorContext & CaptureContext;
 

@@ -326,6 +326,7 @@ export function requestDecisions(r: CatchUpContext, io: Io, now: number): string
   const source = bestSource(r) ?? -1;
   // A neighbour that is ahead will answer, maybe with a snapshot. Another one answers only if it has executed more.
   r.catchUp.awaited = source;
+  r.retry.hasRestarted = false;
   r.catchUp.notBefore = isAhead(r, source)
     ? answerDeadline(r, now)
     : now + Math.ceil(heartbeatPeriod / POLLS_PER_PERIOD) + r.links.roundTripMs;

@@ -39,3 +39,9 @@ export function constantsOf(
 /** Addition that saturates at `maxInteger`. */
 export const boundedSum = (a: number, b: number, { maxInteger }: Parameters): number =>
   Math.min(a + b, maxInteger);
+
+/** True if this many operations are worth announcing or persisting immediately. */
+export const isSignificantProgress = (
+  operations: number,
+  { constants }: { readonly constants: Constants },
+): boolean => operations >= constants.parameters.maxLogLength / 4;

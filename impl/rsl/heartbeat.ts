@@ -7,20 +7,21 @@
  */
 import type { Io } from '../framework/io.ts';
 import { abandonSilentClients } from './abandonment.ts';
-import { boundedSum } from './constants.ts';
+import { boundedSum, isSignificantProgress } from './constants.ts';
 import { scheduleHeartbeatNow, updateLags } from './failover.ts';
 import { type ForwardingContext, updateForwarding } from './forwarding.ts';
 import { IDLE_HEARTBEAT_PERIODS } from './links.ts';
 import { type Ballot, marshal } from './messages.ts';
 import { mayAnnounceChosen, type ProposerContext } from './proposer.ts';
 import { type ReadinessContext, updateReadiness } from './readiness.ts';
-import { isSignificantProgress, stableCheckpoint } from './snapshot.ts';
+import { stableCheckpoint } from './snapshot.ts';
 import { STORED_BYTES_PER_MS, updateTransfers } from './transfers.ts';
 
 /** The part of a replica that sends heartbeats. */
 export type HeartbeatContext = ProposerContext
   & ForwardingContext
   & ReadinessContext & {
+    readonly retry: { hasRestarted: boolean };
     /** What the last heartbeat announced. `links` is the version of the links. */
     told:
       | { readonly view: Ballot; readonly suspicious: boolean; readonly links: number }
@@ -43,6 +44,7 @@ export function updateLinks(r: HeartbeatContext, now: number): void {
   updateForwarding(r);
   abandonSilentClients(r);
   updateReadiness(r);
+  r.retry.hasRestarted &&= r.readiness.lag.isBehind;
 }
 
 const announcedCheckpoint = ({ acceptor, constants }: HeartbeatContext): number =>

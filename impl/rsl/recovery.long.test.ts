@@ -181,6 +181,7 @@ test('a replica that has fallen behind keeps no more than a few windows of its v
   cluster.isLost = () => false;
   cluster.advance(3_000);
   submit(1);
+  cluster.advance(500);
   const before = durableState(cluster.hosts[2]);
   expect(before.checkpoint).toBeGreaterThan(100);
   expect(durableState(cluster.restart(2))).toEqual(before);

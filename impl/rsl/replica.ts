@@ -261,6 +261,7 @@ export class Replica implements DurableHost, ReplicaState {
   restarted(): void {
     this.#recovery = undefined;
     this.election.view = viewAfterRestart(this);
+    this.retry.hasRestarted = true;
     // Replayed events were already counted before the restart.
     Object.assign(this.counters, new Counters());
   }

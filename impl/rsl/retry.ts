@@ -2,7 +2,8 @@
  * # Retries
  *
  * A replica with outstanding work that sees no progress for a retry period resends its messages, or requests what it
- * has missed: first votes, then another replica's state.
+ * has missed: first votes, then another replica's state. After a restart it requests the state at once, if it has missed
+ * so much that the others no longer keep the votes.
  *
  * The protocol allows a retry at any time from `time` on. The implementation backs off exponentially. It waits while
  * data is in transit, and longer the more bytes must be stored and the longer votes take.
@@ -12,7 +13,7 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { FlowControl, Io } from '../framework/io.ts';
 import type { Acceptor } from './acceptor.ts';
 import { isSame, NO_BALLOT } from './ballot.ts';
-import { boundedSum, type Constants } from './constants.ts';
+import { boundedSum, type Constants, isSignificantProgress } from './constants.ts';
 import type { Learner } from './learner.ts';
 import type { Links } from './links.ts';
 import { type Ballot, marshal } from './messages.ts';
@@ -49,6 +50,8 @@ export class Retry {
   #stateBytes = 0;
   /** True if a snapshot has arrived and will be received once it is on disk. */
   isSnapshotPending = false;
+  /** True from a restart until the replica has caught up, or has requested what it lacks. */
+  hasRestarted = false;
   /** True if nothing was outstanding at the last check. */
   isIdle = false;
   /** The earliest time for a retry: one retry period after work became outstanding. */
@@ -78,6 +81,7 @@ export class Retry {
     leader: EndPoint | undefined,
   ): EndPoint | undefined {
     this.#stateRequestedAt = now;
+    this.hasRestarted = false;
     const isLeader = (replica: EndPoint): boolean => replica === leader;
     const rotation = [...others.filter((other) => !isLeader(other)), ...others.filter(isLeader)];
     return rotation[this.#stateRequests++ % rotation.length];
@@ -158,9 +162,18 @@ function isPromiseRequestTurn(r: RetryContext): boolean {
   return !(r.membership.mayChange && lags && isStateRequestTurn(r));
 }
 
+/** True if a restarted replica lags so far that the others have truncated the votes for its next operation. */
+const isLeftBehind = (r: RetryContext): boolean =>
+  r.retry.hasRestarted
+  && isSignificantProgress(r.acceptor.quorumCheckpoint - r.executor.operationsComplete, r)
+  && r.membership.others.length > 0
+  && r.membership.newcomers.size === 0
+  && !r.membership.isRemoved(r.constants.index);
+
 /** The time of the next progress check or retry. */
 export function retryTime(r: RetryContext): number {
   const { retry: state, constants, flow } = r;
+  if (isLeftBehind(r)) return Number.NEGATIVE_INFINITY;
   if (state.isIdle) return isWaiting(r) ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
   if (!isStuck(r)) return Math.max(state.time, state.notBefore);
   // The missing data is already arriving.
@@ -209,6 +222,11 @@ function outstandingBytes({ proposer, learner, acceptor, executor }: RetryContex
 export function retry(r: RetryContext, io: Io, now: number): string {
   const { retry: state, election, executor, constants, proposer } = r;
   const { parameters } = constants;
+  if (isLeftBehind(r)) {
+    requestSnapshot(r, io, now);
+    // The protocol allows this request at any time, because it does not count as a retry.
+    return 'requestDecisions';
+  }
   if (state.isIdle) {
     state.isIdle = false;
     state.notBefore = boundedSum(now, parameters.retryPeriod, parameters);

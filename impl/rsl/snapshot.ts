@@ -221,12 +221,6 @@ const malformedSnapshot = (): RangeError => new RangeError('this is not a valid 
 export const stableCheckpoint = ({ executor }: Pick<RoleContext, 'executor'>): number =>
   executor.checkpoint ?? executor.operationsComplete;
 
-/** True if this many operations are worth announcing or persisting immediately. */
-export const isSignificantProgress = (
-  operations: number,
-  { constants }: Pick<RoleContext, 'constants'>,
-): boolean => operations >= constants.parameters.maxLogLength / 4;
-
 /** True if a snapshot is due, and the state of the latest checkpoint is at hand: captured, or still the current one. */
 export const maySaveSnapshot = ({ journal, executor, policy }: RoleContext): boolean =>
   journal?.needsSnapshot === true

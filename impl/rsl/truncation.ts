@@ -3,9 +3,9 @@ import type { Io } from '../framework/io.ts';
 import { Limit } from '../framework/probes.ts';
 import { type AcceptorContext, truncate } from './acceptor.ts';
 import { beginTruncation } from './backgroundWrites.ts';
+import { isSignificantProgress } from './constants.ts';
 import type { Links } from './links.ts';
 import { MAX_LOG_BYTES } from './proposer.ts';
-import { isSignificantProgress } from './snapshot.ts';
 import type { Transfers } from './transfers.ts';
 
 interface TruncationContext extends AcceptorContext {
