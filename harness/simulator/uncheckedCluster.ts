@@ -9,7 +9,6 @@ import type { ReceivedPacket } from '../../impl/framework/io.ts';
 import { HostAdapter } from '../../impl/framework/runningHost.ts';
 import { Cluster } from './cluster.ts';
 import { takeStep } from './hosts/simulatedIo.ts';
-import type { SimulatedService } from './service.ts';
 
 export class UncheckedCluster<Impl extends Host, State, Message, Ghost, Spec> extends Cluster<
   Impl,
@@ -18,13 +17,6 @@ export class UncheckedCluster<Impl extends Host, State, Message, Ghost, Spec> ex
   Ghost,
   Spec
 > {
-  constructor({
-    createDurable: _,
-    ...service
-  }: SimulatedService<Impl, State, Message, Ghost, Spec>) {
-    super(service);
-  }
-
   override observe(
     host: number,
     impl: Impl,

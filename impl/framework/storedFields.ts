@@ -57,7 +57,7 @@ export class StoredFields {
     for (const name of this.#names) {
       const { delta, shadow } = this.#compare(name, state[name]);
       if (delta !== undefined) deltas.push([name, delta]);
-      fields = { ...fields, [name]: shadow };
+      if (delta !== undefined || shadow !== fields[name]) fields = { ...fields, [name]: shadow };
     }
     if (deltas.length > 0) this.#storage.write([encodeDelta({ in: deltas })]);
     this.#fields = fields;

@@ -98,6 +98,11 @@ const withProtocol = <State, Message, Service extends HasProtocol<State, Message
   refinement: { ...service.refinement, protocol: change(service.refinement.protocol) },
 });
 
+const withoutDisks = <Service extends { readonly createDurable?: unknown }>({
+  createDurable: _,
+  ...service
+}: Service) => service;
+
 /** Behaviours at the implementation level. */
 export const behavioursOf = <Impl extends Host, State, Message, Ghost, Spec>(
   service: SimulatedService<Impl, State, Message, Ghost, Spec>,
@@ -110,15 +115,17 @@ export const behavioursOf = <Impl extends Host, State, Message, Ghost, Spec>(
       ...(service.forge === undefined ? ['a stranger lied'] : []),
       ...(service.holds ? [] : [HELD_PACKET_FAULT]),
     ],
-    (isObserved) => {
+    (isObserved, options) => {
       const callers = service.callers?.();
-      const world = callers ? new CallerWorld(service, callers) : new Cluster(service);
+      const hosts = options.withoutDisks ? withoutDisks(service) : service;
+      const world = callers ? new CallerWorld(hosts, callers) : new Cluster(hosts);
       world.monitor.comparesOnlyChanges = !isObserved;
       return world;
     },
   ),
   explainsSteps: service.refinement.tolerance !== undefined,
-  unchecked: () => createBehaviours(service, 'impl', [], () => new UncheckedCluster(service)),
+  unchecked: () =>
+    createBehaviours(service, 'impl', [], () => new UncheckedCluster(withoutDisks(service))),
   beside: (alteredSteps) => {
     const { refinement } = service;
     return behavioursOf({
@@ -172,7 +179,7 @@ function createBehaviours<State, Message, Ghost, Spec, Payload, P extends SimPac
   system: SimulatedSystem<State, Message, Ghost, Spec>,
   level: Level,
   never: readonly string[],
-  createWorld: (isObserved: boolean) => SimWorld<Payload, P>,
+  createWorld: (isObserved: boolean, options: BehaviourRunOptions) => SimWorld<Payload, P>,
 ): Behaviours {
   const { refinement } = system;
   const { protocol } = refinement;
@@ -184,7 +191,7 @@ function createBehaviours<State, Message, Ghost, Spec, Payload, P extends SimPac
     const attempts =
       options.stepTimeoutMs === undefined ? undefined : new TimedAttempts(options.stepTimeoutMs);
     for (;;) {
-      const world = resultOrViolation(() => createWorld(isObserved));
+      const world = resultOrViolation(() => createWorld(isObserved, options));
       if (world instanceof BoundaryViolation) {
         return initialViolationOutcome(world, options, () =>
           recordInitialViolation(system, level, world),

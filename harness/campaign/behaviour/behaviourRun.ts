@@ -78,6 +78,8 @@ export interface BehaviourRunOptions {
    * plan, or at the last event of a schedule. Unless the behaviour is the same, that verdict must be confirmed.
    */
   readonly presumed?: { readonly clause: string; readonly place?: StepLocation } | undefined;
+  /** Runs an implementation without disks, which is faster. Its hosts cannot restart then. */
+  readonly withoutDisks?: boolean;
   /** Records which states are reached, and may cut the behaviour short. */
   readonly coverage?: StateCoverage | undefined;
   /** Aborts the run, which then throws `Stopped` instead of returning an outcome. */

@@ -196,7 +196,7 @@ export function replayStart<Payload, P extends SimPacket<Payload>>(
 }
 
 /** How long a host waits for a timer. Round numbers keep the clock readings legible. */
-const WAITS_MS = [100, 1_000, 10_000, 100_000, 1_000_000];
+export const WAITS_MS = [100, 1_000, 10_000, 100_000, 1_000_000];
 
 class Replayer<Payload, P extends SimPacket<Payload>> {
   /** The packets that replayed steps have received. */

@@ -5,17 +5,18 @@
  * checks and disks shows that at a fifth of the cost. A preview only rejects candidates, so it cannot cause a wrong
  * verdict.
  */
+import { IDLE } from '../../../protocol/framework/action.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import type { BehaviourOutcome } from '../behaviour/outcome.ts';
 
 /** Returns false if the unchecked replay of a candidate ends with another kind of step than the counterexample. */
 export type Preview = (candidate: BehaviourOutcome) => boolean;
 
-const lastStepOf = ({ actions, sent, violation }: BehaviourOutcome) => ({
-  action: actions?.at(-1),
-  packets: sent?.at(-1)?.length,
-  throws: violation !== undefined,
-});
+/** A host that has less to do takes the same step earlier, and is idle afterwards. */
+function lastStepOf({ actions = [], sent = [], violation }: BehaviourOutcome) {
+  const index = actions.findLastIndex((action) => action !== IDLE);
+  return { action: actions[index], packets: sent[index]?.length, throws: violation !== undefined };
+}
 
 /** Takes both replays of a counterexample. Returns `undefined` if they differ, as they do if a host restarts. */
 export function previewOf(

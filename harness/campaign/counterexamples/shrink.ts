@@ -8,7 +8,8 @@
  * rewrites of `rewrites.ts` remove detours, which the removal of events alone cannot.
  *
  * An implementation's steps are expensive to check, and most expensive to refuse. So if one of them is the violation,
- * each candidate is cut to that step's causal past, previewed without checks, and refused after a short search.
+ * each candidate is cut to that step's causal past, previewed without checks, run without disks if they do not matter,
+ * and refused after a short search.
  *
  * The configuration is moved as close to the default as possible, with the fewest hosts and clients. `shrinkAll`
  * alternates between that (`simplerConfig`) and the removal of events (`Shrinker.cut`), until no event is removed.
@@ -24,7 +25,7 @@ import { isTerminationClause } from '../../simulator/supervision/stepTimeout.ts'
 import type { Behaviours } from '../behaviour/behaviour.ts';
 import type { BehaviourRunOptions } from '../behaviour/behaviourRun.ts';
 import type { BehaviourOutcome } from '../behaviour/outcome.ts';
-import type { Schedule, ScheduledEvent } from '../behaviour/schedule.ts';
+import { type Schedule, type ScheduledEvent, WAITS_MS } from '../behaviour/schedule.ts';
 import { EventList, withNamesSwapped, withoutNumbered } from '../behaviour/shrinkEvents.ts';
 import type { AnyCampaignService, TestCase } from '../services.ts';
 import { type Preview, previewOf } from './preview.ts';
@@ -115,7 +116,7 @@ export function shrinkAll(
     return runRounds(service, testCase, shrinker, target);
   };
   if (!isOfLastStep(behaviours, target)) return shrinkWith(undefined);
-  // Only the result is refused by the full search. If that explains its last step, shrinking starts again.
+  // Only the result is checked with disks and the full search. If its violation is then gone, shrinking starts again.
   const result = shrinkWith(target);
   const outcome = service.behaviours(result.config).replay(result.schedule, { schedule: true });
   return outcome.violation?.clause === result.outcome.violation?.clause
@@ -144,6 +145,7 @@ function runRounds(
   let round = 0;
   for (const matches of isLiveness ? [hasSameInvariant] : [hasSameClause, hasSameInvariant]) {
     shrinker.accepts = (found) => matches(found, wanted);
+    shrinker.cutDisks();
     shrinker.cutIdleSteps();
     shrinker.cutBeforeLeap();
     if (plan?.counting) shrinker.cheapEvents = CHEAP_EVENTS;
@@ -246,6 +248,7 @@ class Shrinker {
   readonly #presumed: BehaviourRunOptions['presumed'];
   readonly #isOfLastStep: boolean;
   readonly #previews = new WeakMap<ShrinkResult, Preview | undefined>();
+  #withoutDisks = false;
   #budget = EVENT_BUDGET;
   /** The violations of the schedules that were rejected, by digest. Passes repeat many attempts. */
   #rejected = new Map<string, ShrinkTarget | undefined>();
@@ -283,6 +286,7 @@ class Shrinker {
     this.#tryIf(withZeroClocks(this.#events.all));
     this.#simplifyFaults();
     for (const kind of KINDS) this.#cutKinds(kind);
+    this.cutDisks();
     // Coarse pass: remove halves, quarters and so on, until nothing changes. Start at the end, because later events
     // depend on earlier ones.
     for (let before = -1; before !== this.size;) {
@@ -291,11 +295,13 @@ class Shrinker {
         this.#cutWindows(size, Math.ceil(size / 2));
       }
       for (let index = 0; index < this.size && !this.isExhausted; index++) {
-        this.#tryIf(withoutWait(this.#events.all, index));
+        if (this.#isOfLastStep) this.#shortenWait(index);
+        else this.#tryIf(withoutWait(this.#events.all, index));
       }
       if (this.size === before && before > MAX_EXHAUSTIVE_EVENTS) this.#cutSenders();
     }
     this.#cutFinely();
+    if (this.#isOfLastStep) return;
     for (let index = 0; index < this.size && !this.isExhausted; index++) {
       this.#tryIf(withPreviousClock(this.#events.all, index));
     }
@@ -329,6 +335,21 @@ class Shrinker {
       for (const kind of KINDS) this.#cutKinds(kind);
       return;
     }
+  }
+
+  /** An implementation fires every timer that is due, so a long wait costs events that nothing else needs. */
+  #shortenWait(index: number): void {
+    for (const wait of [0, ...WAITS_MS]) {
+      const events = withWait(this.#events.all, index, wait);
+      if (events === undefined || this.#try(events)) return;
+    }
+  }
+
+  /** Tries to go on without disks, which also removes all restarts. */
+  cutDisks(): void {
+    if (this.#presumed === undefined || this.#withoutDisks) return;
+    this.#withoutDisks = true;
+    this.#withoutDisks = this.#try(this.#events.all, { skipsPreview: true });
   }
 
   /** Runs the finer passes until none removes an event. After a removal it starts again with the first. */
@@ -530,6 +551,7 @@ class Shrinker {
       ...options,
       schedule: true,
       presumed: this.#presumed,
+      withoutDisks: this.#withoutDisks,
     });
     const { length } = schedule.events;
     this.#budget -= (length + outcome.seen.steps) * Math.max(1, length / this.cheapEvents);
@@ -558,7 +580,8 @@ class Shrinker {
   ): boolean {
     if (this.isExhausted) return false;
     const schedule = { ...this.#scheduleOf(events), ...changes };
-    const key = hash('sha1', JSON.stringify([schedule, wanted !== undefined]), 'base64');
+    const attempt = [schedule, wanted !== undefined, this.#withoutDisks];
+    const key = hash('sha1', JSON.stringify(attempt), 'base64');
     const isAccepted = (found?: ShrinkTarget): boolean =>
       found !== undefined && this.accepts(found);
     // A rejected schedule is replayed only if `accepts` has since been relaxed to allow its violation.
@@ -612,21 +635,36 @@ export const withZeroClocks = (events: readonly ScheduledEvent[]): ScheduledEven
     ? undefined
     : events.map((event) => ('step' in event ? { ...event, clock: 0 } : event));
 
-/** Removes the delay between an event and its host's next one, and shifts the host's later readings to match. */
-export function withoutWait(
+/**
+ * Shortens the delay before a step to `wait`, and shifts its host's later readings to match. A host's first delay
+ * begins at 0. Returns `undefined` if the delay is not longer.
+ */
+function withWait(
+  events: readonly ScheduledEvent[],
+  index: number,
+  wait: number,
+): ScheduledEvent[] | undefined {
+  const event = events[index];
+  if (event === undefined || !('step' in event) || hasTime(events)) return undefined;
+  const isOwn = (each: ScheduledEvent): each is typeof event =>
+    'step' in each && each.step === event.step;
+  const delay = event.clock - (events.slice(0, index).findLast(isOwn)?.clock ?? 0);
+  if (Math.abs(delay) <= wait) return undefined;
+  return events.map((each, i) =>
+    i >= index && isOwn(each) ? { ...each, clock: each.clock - delay + wait } : each,
+  );
+}
+
+/** Removes the delay between an event and its host's next one. */
+function withoutWait(
   events: readonly ScheduledEvent[],
   index: number,
 ): ScheduledEvent[] | undefined {
   const event = events[index];
-  if (event === undefined || !('step' in event) || hasTime(events)) return undefined;
-  const { step, clock } = event;
-  const next = events.findIndex((each, i) => i > index && 'step' in each && each.step === step);
-  const after = events[next];
-  if (after === undefined || !('step' in after) || after.clock === clock) return undefined;
-  const gap = after.clock - clock;
-  return events.map((each, i) =>
-    i >= next && 'step' in each && each.step === step ? { ...each, clock: each.clock - gap } : each,
-  );
+  if (event === undefined || !('step' in event)) return undefined;
+  const isNext = (each: ScheduledEvent, i: number): boolean =>
+    i > index && 'step' in each && each.step === event.step;
+  return withWait(events, events.findIndex(isNext), 0);
 }
 
 /** Sets an event's clock reading to that of the previous event. */
