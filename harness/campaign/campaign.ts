@@ -36,6 +36,10 @@ export interface CampaignRequest {
   readonly seed: number;
   /** The number of behaviours to run; unlimited if undefined. */
   readonly runs: number | undefined;
+  /** This many further behaviours run if those leave something unchecked; see `phases/conduct.ts`. */
+  readonly spareRuns?: number | undefined;
+  /** The seeds of the batches before this one have been used. Default: 0. */
+  readonly firstBatch?: number | undefined;
   /** The time limit, if any. Shrinking a counterexample may take up to {@link SHRINKING_SECONDS} longer. */
   readonly seconds: number | undefined;
   /** The number of threads; by default one per core, but no more than there are batches. */
@@ -201,7 +205,7 @@ class BatchPlanner {
       system: request.module ?? request.service,
       level: request.level,
       options: request.options,
-      seed: seedOf(request.seed, index),
+      seed: seedOf(request.seed, (request.firstBatch ?? 0) + index),
       runs: Math.min(this.#batchSize, this.#runs - index * this.#batchSize),
       ...(index === 0 && request.batch !== undefined && { repeatsFirst: true }),
       ...(deepSearch !== undefined && { deepSearch }),

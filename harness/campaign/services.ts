@@ -101,6 +101,8 @@ interface ServiceInfo<ServiceSettings> {
   readonly level: Level;
   /** The default number of behaviours in a campaign. */
   readonly runs: number;
+  /** If set, a default campaign ends after this many behaviours, provided that they have left nothing unchecked. */
+  readonly enoughRuns?: number;
   readonly programs?: ProgramSupport;
   /** Whether it specifies only packets, so that its specification has no steps to take. */
   readonly specifiesOnlyPackets?: boolean;

@@ -6,13 +6,17 @@
  * tests share these steps, and differ only in their runner. A *companion* is another campaign that runs alongside: see
  * `turns.ts`.
  */
+import { plural } from '../../../impl/support/counts.ts';
 import { UsageError } from '../../../impl/support/usageError.ts';
-import { emptyTally } from '../batch.ts';
+import { addTally, emptyTally } from '../batch.ts';
 import { type CampaignFailure, violationKey } from '../behaviour/failure.ts';
-import type { CampaignRequest, CampaignResult } from '../campaign.ts';
+import { BATCH_SIZE, type CampaignRequest, type CampaignResult } from '../campaign.ts';
 import type { Corpus } from '../corpus.ts';
 import { failuresIn } from '../counterexamples/violationSet.ts';
+import { neverHappened } from '../coverage/coverage.ts';
+import { gapsIn } from '../coverage/gaps.ts';
 import type { AnyCampaignService } from '../services.ts';
+import { assess, hasFixedOption } from '../verdict.ts';
 import { confirmFailures } from './confirmation.ts';
 import type { ExplorationResult } from './exploration.ts';
 import { tryMinority } from './minority.ts';
@@ -99,7 +103,7 @@ function* exploreAndRun(
   const elapsed = (performance.now() - startedAt) / 1_000;
   const { known = [], seconds: limit, keepGoing } = request;
   const fewRuns = Math.min(request.runs ?? RUNS_AFTER_FINDING, RUNS_AFTER_FINDING);
-  const brief = { runs: fewRuns, searchesDeep: false };
+  const brief = { runs: fewRuns, spareRuns: undefined, searchesDeep: false };
   // A function of the description is impure. A few random behaviours may show that as a replayable failure.
   if (impurity !== undefined) {
     const result = yield* awaited(runner.run({ ...request, ...brief, keepGoing: false }));
@@ -119,7 +123,7 @@ function* exploreAndRun(
     seconds: limit && limit - Math.min(elapsed, EXPLORE_TIME_SHARE * limit),
   };
   if (failure === undefined || known.includes(violationKey(failure.refusal))) {
-    const result = yield* awaited(runner.run(remaining));
+    const result = yield* runAndExtend(remaining, runner);
     const isOver =
       (result.failure ?? exploredViolation) !== undefined || result.stoppedBy === 'signal';
     const trial = isOver ? {} : tryMinority(service, request);
@@ -130,6 +134,23 @@ function* exploreAndRun(
     ? yield* awaited(runner.run(remaining))
     : { ...EMPTY_RESULT, seconds: elapsed };
   return { ...result, explored, failure, others: failuresIn(result) };
+}
+
+/** Adds the spare behaviours if they may meet a missed goal. Deep searches count towards none, so they have no more. */
+function* runAndExtend(request: CampaignRequest, runner: PhaseRunner): Task<CombinedResult> {
+  const first = yield* awaited(runner.run(request));
+  const { runs = 0, spareRuns, options } = request;
+  if (spareRuns === undefined || first.failure || first.stoppedBy) return first;
+  const requireCoverage = request.requireCoverage || !hasFixedOption(options);
+  const { vacuity, requiredGoals } = assess({ ...request, requireCoverage }, first);
+  const missed = vacuity ?? requiredGoals[0] ?? gapsIn(first.tally.exercised)[0]?.text;
+  if (missed === undefined) return first;
+  runner.note(`Running ${plural(spareRuns, 'more behaviour')}, for what is unchecked: ${missed}`);
+  const spare = { ...request, runs: spareRuns, firstBatch: runs / BATCH_SIZE, searchesDeep: false };
+  const second = yield* awaited(runner.run(spare));
+  const tally = emptyTally();
+  for (const each of [first, second]) addTally(tally, each.tally);
+  return { ...second, tally, never: neverHappened(tally), seconds: first.seconds + second.seconds };
 }
 
 /**

@@ -1,7 +1,7 @@
 /**
  * # What a campaign needs from the search for deep violations
  *
- * Every second batch of a described system ends with such a search. So searches take turns with random behaviours on
+ * Many batches of a described system end with such a search. So searches take turns with random behaviours on
  * all threads, and depend only on their batch's seed. The explorer implements them, in `explorer/deep/`.
  */
 import { plural, showCount } from '../../../impl/support/counts.ts';
@@ -57,9 +57,17 @@ export const isLongEnoughToSearch = (
   { steps = MIN_STEPS }: CampaignOptions,
 ): boolean => runs >= MIN_RUNS && steps >= MIN_STEPS;
 
+/** The batches of a default campaign that end with a search. Those of `check()`, the first three, have only two. */
+const EARLY_BATCHES = [0, 2, 3, 4, 5];
+/** From this batch on, every second one does. */
+const LATE_BATCH = 7;
+
 /** Returns the number of the search with which a batch ends, if it has one. */
-export const deepSearchOf = (batch: number): number | undefined =>
-  batch % 2 === 0 ? batch / 2 : undefined;
+export function deepSearchOf(batch: number): number | undefined {
+  if (EARLY_BATCHES.includes(batch)) return EARLY_BATCHES.indexOf(batch);
+  const later = (batch - LATE_BATCH) / 2;
+  return later >= 0 && Number.isInteger(later) ? EARLY_BATCHES.length + later : undefined;
+}
 
 /** Sentences for the verdict on what the searches covered. */
 export function formatDeepTally(tally: DeepTally | undefined): readonly string[] {

@@ -39,6 +39,9 @@ export function requestFor(
       '--wrong would leave its failure in the corpus for all later campaigns; omit --corpus',
     );
   const assumptions = service.assumptions?.(options) ?? [];
+  const keepGoing = choices.keepGoing ?? hasCorpus;
+  const enoughRuns = keepGoing || hasCorpus ? undefined : service.enoughRuns;
+  const isDefaultLength = runs === undefined && time === undefined;
   return {
     service: service.name,
     module,
@@ -46,7 +49,8 @@ export function requestFor(
     options,
     mistake,
     seed: choices.seed ?? randomInt(2 ** 31),
-    runs: runs ?? (time === undefined ? service.runs : undefined),
+    runs: isDefaultLength ? (enoughRuns ?? service.runs) : runs,
+    ...(isDefaultLength && enoughRuns && { spareRuns: service.runs - enoughRuns }),
     seconds: time,
     jobs,
     requireCoverage: requireCoverage ?? false,
@@ -59,7 +63,7 @@ export function requestFor(
     batch: service.programs?.batch,
     // Only programs with probes, which mark rare states in their code, have the method `steer`.
     hasProbes: service.programs?.steer && true,
-    keepGoing: choices.keepGoing ?? hasCorpus,
+    keepGoing,
     searchesDeep: (service.searchDeep && isLongEnoughToSearch(runs, options)) || undefined,
     // `--guided` is ignored if there is a deep search, which replaces it. A corpus always needs the coverage map.
     guided: (choices.guided === true && service.searchDeep === undefined) || hasCorpus,

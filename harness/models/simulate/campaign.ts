@@ -35,8 +35,10 @@ import { SystemInstance, specifiesOnlyPackets } from './instance.ts';
 import { configGoalsOf, emptyHandlersOf, namedGoalsOf } from './namedGoals.ts';
 import { withPurityCheck } from './pureBehaviours.ts';
 
-/** How many behaviours a campaign tries by default. */
+/** A default campaign tries this many behaviours for a rare coverage goal. */
 const DEFAULT_RUNS = 2_000;
+/** Rarer bugs than one in this many behaviours are cheaper to find by the deep search. */
+const ENOUGH_RUNS = 600;
 
 /** A configuration of a described system. */
 interface Config {
@@ -74,6 +76,7 @@ export function campaignOf(
     name: system.name,
     level,
     runs: DEFAULT_RUNS,
+    enoughRuns: ENOUGH_RUNS,
     specifiesOnlyPackets: specifiesOnlyPackets(system),
     settings: settingOptionsOf(system),
     optionErrors: (options) => optionErrorsOf(system, options),

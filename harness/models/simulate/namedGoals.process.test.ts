@@ -32,9 +32,9 @@ const FILES = {
 };
 for (const [name, text] of Object.entries(FILES)) writeFileSync(join(folder, name), text);
 
-function campaign(source: string, options: string) {
+function campaign(source: string, options: string, draws = '--seed 1 --runs 10') {
   writeFileSync(join(folder, 'description.js'), source);
-  const args = `campaign ./description.js --seed 1 --runs 10 --jobs 1 ${options}`.split(' ');
+  const args = `campaign ./description.js --jobs 1 ${draws} ${options}`.split(' ');
   return spawnSync(process.execPath, [CLI, ...args], { cwd: folder, encoding: 'utf8' });
 }
 
@@ -59,4 +59,25 @@ test('--faults does not excuse an observation', () => {
   const excused = programs("impossible: ({ faults }) => (faults.length > 0 ? [] : ['charged'])");
   expect(campaign(excused, '--faults none').status).toBe(0);
   expect(campaign(excused, '--faults pause').stdout).toContain('charged is observed');
+});
+
+/** Few initial states meet the goal. */
+const LOTTERY = `import { defineSystem } from 'ironfleet/harness';
+  const tickets = Array.from({ length: 900 }, (_, index) => index);
+  export default defineSystem({ name: 'lottery', hosts: [1], messages: {},
+    initial: ({ choose }) => ({ ticket: choose(tickets), isOdd: false }),
+    actions: { tick: { after: 100, do: ({ state, update }) => update({ isOdd: !state.isOdd }) } },
+    invariants: { valid: ({ hosts }) => hosts[0].state.ticket < tickets.length },
+    sometimes: { wins: ({ hosts }) => hosts[0].state.ticket === 0 } });`;
+
+test('a default campaign is longer only if it has missed a goal', () => {
+  const lucky = campaign(LOTTERY, '--steps 20', '--seed 1');
+  expect([lucky.status, lucky.stdout]).toEqual([0, expect.stringContaining('of 600 behaviours')]);
+
+  const short = campaign(LOTTERY, '--steps 20', '--seed 4 --runs 600');
+  expect([short.status, short.stdout]).toEqual([1, expect.stringContaining('happened:\n  wins')]);
+
+  const { status, stdout, stderr } = campaign(LOTTERY, '--steps 20', '--seed 4');
+  expect(stderr).toContain('Running 1,400 more behaviours, for what is unchecked: wins');
+  expect([status, stdout]).toEqual([0, expect.stringContaining('of 2,000 behaviours')]);
 });
