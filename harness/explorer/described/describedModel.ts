@@ -87,7 +87,11 @@ export interface DescribedOptions extends Pick<MovesOptions, 'channels' | 'colle
   readonly beginWith: ViewRefinement['beginWith'];
   /** The check that the description's functions are pure. `finish` throws if one is not. */
   readonly purity?:
-    | { readonly violation: string | undefined; readonly gaps: Iterable<string>; finish(): void }
+    | {
+        readonly violation: string | undefined;
+        readonly gaps: Iterable<string>;
+        finish(hasViolation: boolean): void;
+      }
     | undefined;
   /** Returns a warning if the packet is suspicious. */
   warningFor(packet: Packet<AnyMessage>): string | undefined;
@@ -271,8 +275,8 @@ export class DescribedModel implements Model<DescribedState, DescribedMove> {
     return this.#initials.keys();
   }
 
-  finish(): void {
-    this.#options.purity?.finish();
+  finish(hasViolation = false): void {
+    this.#options.purity?.finish(hasViolation);
   }
 
   get impurity(): string | undefined {

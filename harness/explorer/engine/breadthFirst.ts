@@ -146,7 +146,7 @@ class BreadthFirstSearch<State, Label> {
   run(): Exploration<State, Label> {
     try {
       this.#search();
-      this.#model.finish?.();
+      this.#model.finish?.(this.#finding !== undefined);
       return this.#result();
     } finally {
       this.#level.close?.();

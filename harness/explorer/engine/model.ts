@@ -54,8 +54,11 @@ export interface Model<State, Label = string> {
   isFault?(label: Label): boolean;
   /** Whether work is pending in a state, so that a deadlock there is not the end of a behaviour. */
   hasPendingWork?(state: State): boolean;
-  /** Called when a search ends. Throws if the model was found not to be pure; `impurity` is the message then. */
-  finish?(): void;
+  /**
+   * Called when a search ends. Throws if the model was found not to be pure; `impurity` is the message then. After a
+   * violation, `notChecked` may stay incomplete.
+   */
+  finish?(hasViolation?: boolean): void;
   readonly impurity?: string | undefined;
   /**
    * How the iteration order of Sets, Maps and records has affected the search: `merged` if equal states in different

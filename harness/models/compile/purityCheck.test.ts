@@ -128,6 +128,14 @@ describe('arguments cannot be changed', () => {
     }
     expect(campaignOutput(writesLater)).toContain('was mutated');
   });
+
+  test('bytes, also if the search ends with a violation', async () => {
+    const description = counting({
+      actions: { ...counting().actions, write: ({ state }) => void state.bytes.fill(state.n) },
+      invariants: { 'no host counts to 2': ({ hosts }) => hosts.every(({ state }) => state.n < 2) },
+    });
+    expect(await explorerOutput(description)).toContain('was mutated');
+  });
 });
 
 describe('state outside of the hosts is reported', () => {

@@ -97,14 +97,17 @@ export class PurityCheck {
     this.#savedCalls = [];
   }
 
-  /** Ends a search. Throws a UsageError if a function was found not to be pure. */
-  finish(): void {
-    const violation = this.recheck();
+  /**
+   * Ends a search. Throws a UsageError if a function was found not to be pure. The search for gaps takes as long as a
+   * short exploration, and they matter only to a verdict without a violation.
+   */
+  finish(hasViolation = false): void {
+    const violation = this.recheck(!hasViolation);
     if (violation !== undefined) throw new UsageError(violation);
   }
 
   /** Repeats the saved calls. Returns the first violation found so far. */
-  recheck(): string | undefined {
+  recheck(findsGaps = true): string | undefined {
     const { call: changed } =
       this.#savedCalls.find(({ call, hash }) => hashOfCall(call) !== hash) ?? {};
     if (changed !== undefined) {
@@ -112,7 +115,7 @@ export class PurityCheck {
     }
     for (const { call } of this.#savedCalls) {
       this.#compare(call, call.repeat, 'when it is called again later', HIDDEN_STATE_ADVICE);
-      if (this.#effort.checksIdentity && comparesIdentity(call)) {
+      if (findsGaps && this.#effort.checksIdentity && comparesIdentity(call)) {
         this.gaps.add(`the identity of objects, which ${call.name} compares`);
       }
       if (call.repeatWithCopy === undefined) continue;
