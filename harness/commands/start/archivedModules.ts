@@ -6,12 +6,13 @@
  * `harness/dev/build/moduleFunction.ts`. Each remains a script with its own URL, lines and names. So stack traces, coverage and
  * the prover see what they would see in its file.
  *
- * Node loads packages and the user's modules. If those import a module of this copy of the package, they get the one
+ * Node loads most packages, and the user's modules. If those import a module of this copy of the package, they get the one
  * from the archive. Any other copy is an ordinary package.
  */
 import { existsSync } from 'node:fs';
 import { createRequire, registerHooks } from 'node:module';
 import { ARCHIVE_KEY, type ModuleArchive } from '../../campaign/threads/archive.ts';
+import { tuneHeap } from '../../registry/tuneHeap.ts';
 import { ARCHIVE_PATH, ArchiveFile } from './archiveFile.ts';
 import { type CodeCache, commandCache } from './codeCache.ts';
 
@@ -25,6 +26,7 @@ const requirePackage = createRequire(import.meta.url);
 
 /** Runs the command that the arguments of this thread name. */
 export async function runFromArchive(main: URL): Promise<void> {
+  tuneHeap();
   if (existsSync(ARCHIVE)) await new ArchivedModules(commandCache).load(main.href);
   else {
     console.error('ERROR - The last build did not finish. Run `npm run build`');
