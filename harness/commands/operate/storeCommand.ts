@@ -211,7 +211,7 @@ export function runRequest(
   const kind: StoreKind = STORES[store](service);
   kind.check(key, value);
   return useService({
-    connect: (signal) => kind.connect(service, { ...connectOptions(request), signal }),
+    connect: (signal) => kind.connect({ ...connectOptions(request), signal }),
     work,
     whenInterrupted,
     expected: EXPECTED_ERRORS,

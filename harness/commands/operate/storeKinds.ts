@@ -25,10 +25,10 @@ export interface StoreKind {
   /** Throws a {@link UsageError} if the store cannot accept this key or value. */
   check(key: string, value?: Uint8Array): void;
   /** The signal in `options` also aborts later requests. */
-  connect(service: string, options: ClientOptions & ConnectionOptions): Promise<StoreAdapter>;
+  connect(options: ClientOptions & ConnectionOptions): Promise<StoreAdapter>;
 }
 
-const textStore: StoreKind = {
+const textStore = (service: ServiceIdentity): StoreKind => ({
   check(_, value) {
     if (value === undefined || isUtf8(value)) return;
     throw new UsageError(
@@ -36,7 +36,7 @@ const textStore: StoreKind = {
         + 'accept any bytes',
     );
   },
-  async connect(service, options) {
+  async connect(options) {
     const { KvClient } = await import('../../../impl/rsl/client/keyValueClient.ts');
     const client = await KvClient.connect(service, options);
     return {
@@ -49,11 +49,11 @@ const textStore: StoreKind = {
       close: () => client.close(),
     };
   },
-};
+});
 
-const byteStore: StoreKind = {
+const byteStore = (service: ServiceIdentity): StoreKind => ({
   check: () => {},
-  async connect(service, options) {
+  async connect(options) {
     const { StoreClient } = await import('../../../impl/store/client/storeClient.ts');
     const client = await StoreClient.connect(service, { ...options, isBrief: true });
     return {
@@ -63,11 +63,11 @@ const byteStore: StoreKind = {
       close: () => client.close(),
     };
   },
-};
+});
 
-const sht: StoreKind = {
+const sht = (service: string): StoreKind => ({
   check: (key) => void requireKeyNumber(key),
-  async connect(service, options) {
+  async connect(options) {
     const { ShtClient } = await import('../../../impl/sht/client/client.ts');
     const client = await ShtClient.connect(service, options);
     return {
@@ -77,16 +77,18 @@ const sht: StoreKind = {
       close: () => client.close(),
     };
   },
-};
+});
 
 const STORE_TYPE = 'IronRSLStore';
 const KV_TYPE = 'IronRSLKV';
 
 /** For each command, selects the kind of store from the service file. */
 export const STORES = {
-  kv: (file: string) =>
-    serviceOfType(file, STORE_TYPE, KV_TYPE).serviceType === STORE_TYPE ? byteStore : textStore,
-  sht: () => sht,
+  kv(file: string) {
+    const service = serviceOfType(file, STORE_TYPE, KV_TYPE);
+    return (service.serviceType === STORE_TYPE ? byteStore : textStore)(service);
+  },
+  sht,
 } as const satisfies Readonly<Record<string, (file: string) => StoreKind>>;
 
 /** Reads a service file. Throws a {@link UsageError} unless the service supports ranges and conditions. */

@@ -109,8 +109,8 @@ export class StoreClient {
     requireServiceType(identity, 'IronRSLStore');
     const store = new StoreClient(await RslClient.connect(identity, options));
     try {
-      // Only a request shows whether the servers accept the key.
-      if (identity.clients) await store.ready({ signal: options?.signal });
+      // Only a request shows whether the servers accept the key. A brief client's own request follows at once.
+      if (identity.clients && !options?.isBrief) await store.ready({ signal: options?.signal });
     } catch (error) {
       // That is how a store with `compatible=true` answers.
       if (error instanceof ServersOutdatedError) return store;

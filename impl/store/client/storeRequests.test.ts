@@ -69,6 +69,15 @@ test('connecting needs a store, and one with users must answer', async () => {
   ]);
 });
 
+test('a brief client sends no request before its own', async () => {
+  const { client, sent } = scriptedStore([STORED]);
+  const connect = vi.spyOn(RslClient, 'connect').mockResolvedValue(client);
+  onTestFinished(() => connect.mockRestore());
+  const store = await StoreClient.connect({ ...SERVICE, clients: [] }, { isBrief: true });
+  await store.set('k', '');
+  expect(sent).toEqual(['set']);
+});
+
 test('the requests of a client for a user have the rights of that user', async () => {
   const { client, sent } = scriptedStore([STORED]);
   await new StoreClient(client, 'ann').set('k', '');
