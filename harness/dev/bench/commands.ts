@@ -29,6 +29,7 @@ const LONGEST_CAMPAIGN = 'campaign store --runs 2';
 const WORKLOADS: Readonly<Record<string, string>> = {
   '--help': '',
   'explore paxos.ts': '--jobs 1',
+  'campaign paxos.ts --wrong minority': SEEDED,
   [SHORT_CAMPAIGN]: SEEDED,
   [LONG_CAMPAIGN]: SEEDED,
   'campaign raftHost.ts --runs 30': SEEDED,
@@ -54,6 +55,7 @@ interface Run {
   readonly unit: string;
 }
 
+const SIMPLE_BUG = '✗ at most one value is chosen';
 const LOST_UPDATE = '✗ the responses are those of some serial order';
 
 function runNode(args: readonly string[], cwd: string): Run {
@@ -61,7 +63,7 @@ function runNode(args: readonly string[], cwd: string): Run {
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8' });
   const seconds = exitedChildrenCpuSeconds() - before;
   // A short campaign may miss coverage goals.
-  const isExpected = ['NOT GREEN: no violation was found, but this never', LOST_UPDATE];
+  const isExpected = ['NOT GREEN: no violation was found, but this never', SIMPLE_BUG, LOST_UPDATE];
   if (status !== 0 && !isExpected.some((text) => stdout.includes(text)))
     throw new Error(`${args.join(' ')} exited with ${status}\n${stdout}${stderr}`);
   const conditions = CONDITIONS.exec(stdout)?.[0].trimEnd().split('\n');
