@@ -65,7 +65,9 @@ export class ArchivedModules implements ModuleArchive {
     if (exports === undefined) {
       const url = DIST + path;
       this.loaded.add(url);
-      const run = this.cache.compile(this.#file.sourceOf(path), url).runInThisContext();
+      // A bundled package has no file, and the prover reads the file of each script in `dist`.
+      const name = path.endsWith('.js') ? url : path;
+      const run = this.cache.compile(this.#file.sourceOf(path), name).runInThisContext();
       const meta = { url, resolve: (name: string) => import.meta.resolve(name) };
       exports = run(this.#link, this.#import, meta) as Exports;
       this.#exports.set(path, exports);
