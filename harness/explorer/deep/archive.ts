@@ -1,7 +1,8 @@
 /**
- * # The situations of one projection, each with the shortest behaviour that has reached it
+ * # The situations of one projection, or the hazards of one kind, each with the shortest behaviour that has reached it
  *
  * The deep search continues from the rarely visited ones. A *continuation* is one such run of a few episodes.
+ * Length is counted in episodes: in moves, a few idle timeouts would be shorter than one election.
  */
 import type { Random } from '../../simulator/random.ts';
 import type { Position } from './episodes.ts';
@@ -16,17 +17,29 @@ interface Entry {
 
 /** The cheapest of this many random entries counts as rare. */
 const TOURNAMENT_SIZE = 16;
-/** Added to a depth in the cost, so that a very short behaviour is not always the cheapest. */
-const DEPTH_OFFSET = 5;
+/** Added to a length in the cost, so that a very short behaviour is not always the cheapest. */
+const LENGTH_OFFSET = 2;
+
+type Cost = (entry: Entry) => number;
+
+/** Among very many situations, this is like a random walk. It suits bugs that need many episodes. */
+export const byVisits: Cost = ({ visits }) => visits;
+
+export const byVisitsAndLength: Cost = ({ visits, position }) =>
+  visits * (position.episodes + LENGTH_OFFSET) ** 2;
 
 export class Archive {
   readonly #byHash = new Map<number, Entry>();
   readonly #entries: Entry[] = [];
-  readonly #prefersShort: boolean;
+  readonly #passingWeight: number;
 
-  /** `prefersShort` favours short behaviours. Otherwise a search among very many situations is like a random walk. */
-  constructor({ prefersShort }: { readonly prefersShort: boolean }) {
-    this.#prefersShort = prefersShort;
+  /** `passingWeight` is the part of a visit that a continuation counts if it reaches an entry, and has not begun there. */
+  constructor({ passingWeight = 1 } = {}) {
+    this.#passingWeight = passingWeight;
+  }
+
+  get isEmpty(): boolean {
+    return this.#entries.length === 0;
   }
 
   /** Counts one visit for each continuation. Returns true if the situation is new. */
@@ -40,24 +53,20 @@ export class Archive {
       this.#entries.push(added);
     } else if (entry.lastContinuation !== continuation) {
       entry.lastContinuation = continuation;
-      entry.visits++;
-      if (position.depth <= entry.position.depth) entry.position = position;
+      entry.visits += this.#passingWeight;
+      if (position.episodes <= entry.position.episodes) entry.position = position;
     }
     return entry === undefined;
   }
 
   /** Returns the position of a rarely visited situation, and counts that as a visit. */
-  visitRare(random: Random): Position {
+  visitRare(random: Random, cost: Cost): Position {
     let rarest = random.pick(this.#entries);
     for (let round = 1; round < TOURNAMENT_SIZE; round++) {
       const other = random.pick(this.#entries);
-      if (this.#costOf(other) < this.#costOf(rarest)) rarest = other;
+      if (cost(other) < cost(rarest)) rarest = other;
     }
     rarest.visits++;
     return rarest.position;
-  }
-
-  #costOf({ visits, position }: Entry): number {
-    return this.#prefersShort ? visits * (position.depth + DEPTH_OFFSET) : visits;
   }
 }

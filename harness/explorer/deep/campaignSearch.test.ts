@@ -318,17 +318,23 @@ const polling = (needed: number, others: object = {}, giveUpAfter = Number.POSIT
     ...others,
   });
 
+/** A search checks liveness from a few dozen situations, so this takes the first failure of three searches. */
+const stallOf = (system: System) =>
+  Iterator.from([1, 2, 3])
+    .map((seed) => ({ index: 0, seed, options: {}, randomSteps: 50_000 }))
+    .map((request) => campaignAt(system).searchDeep?.(request).failure)
+    .find(Boolean);
+
 test('a stall from a rare situation is found, and replays', () => {
-  expect(replayedClause(polling(1, {}, 12))).toContain('it is done');
+  const givingUp = polling(1, {}, 12);
+  const { violation } = explainFailure(campaignAt(givingUp), stallOf(givingUp));
+  expect(violation?.clause).toContain('it is done');
   const { failure, tally } = search(polling(1));
   expect(failure).toBeUndefined();
   expect(formatDeepTally(tally)).toEqual([expect.stringMatching(/liveness held from \d+ of them/)]);
 });
 
 test('hosts stay down after a rare situation only if `staysDown` says so', () => {
-  const stallOf = (system: System) =>
-    campaignAt(system).searchDeep?.({ index: 0, seed: 1, options: {}, randomSteps: 50_000 })
-      .failure;
   const faults = { staysDown: 1 };
   expect(stallOf(polling(2))).toBeUndefined();
   expect(stallOf(polling(1, { faults }))).toBeUndefined();

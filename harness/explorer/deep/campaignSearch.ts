@@ -40,13 +40,14 @@ interface SearchedSystem {
   readonly implementation?: AnyCampaignService | undefined;
 }
 
-/** Limits for `maxWork`. A search then takes somewhat less time than two batches of random behaviours. */
-const WORK_PER_RANDOM_STEP = 1.6;
+/** Limits for `maxWork`. A search then takes about as long as one or two batches of random behaviours. */
+const WORK_PER_RANDOM_STEP = 1.5;
 const MIN_WORK = 25_000;
-const MAX_WORK = 80_000;
+const MAX_WORK = 75_000;
 
-/** Scales `maxWork`. A search that includes stale packets (see `situations.ts`) has more situations to visit. */
-const WORK_FACTORS = { withStalePackets: 1.4, without: 0.7 };
+/** A default `check()` has only the first searches. The later ones are longer by a factor. */
+const SHORT_SEARCHES = 2;
+const LONG_SEARCH_FACTOR = 1.5;
 
 /** The steps for liveness checks, for each random step and each unit of the search's work. */
 const HEALING_SHARE = 0.035;
@@ -120,9 +121,8 @@ class CampaignSearch {
 
   #search(signal: DeepSearchRequest['signal']): Finished | undefined {
     const { exploration, implementation } = this.#system;
-    const { seed, randomSteps } = this.#request;
-    const { settings, seesStalePackets } = this.#turn();
-    const [instance] = exploration.instances(settings, { isSampled: true });
+    const { index, seed, randomSteps } = this.#request;
+    const [instance] = exploration.instances(this.#settings(), { isSampled: true });
     const model = instance?.model();
     const simulated = instance?.simulated;
     if (!(model instanceof DescribedModel) || simulated === undefined) return undefined;
@@ -130,8 +130,7 @@ class CampaignSearch {
     const work = Math.min(MAX_WORK, Math.max(MIN_WORK, WORK_PER_RANDOM_STEP * randomSteps));
     const search = new DeepSearch(model, {
       seed,
-      maxWork: work * (seesStalePackets ? WORK_FACTORS.withStalePackets : WORK_FACTORS.without),
-      seesStalePackets,
+      maxWork: index < SHORT_SEARCHES ? work : LONG_SEARCH_FACTOR * work,
       clockOf: timesOf && (({ value }) => timesOf(value).clock),
       signal,
     });
@@ -144,11 +143,8 @@ class CampaignSearch {
     return { model, simulated, violation, behaviours, search };
   }
 
-  /**
-   * Every second search has the first size, and the other sizes take turns. Every second search of each size sees stale
-   * packets. Settings that are not fixed are random.
-   */
-  #turn(): { readonly settings: CampaignSettings; readonly seesStalePackets: boolean } {
+  /** Every second search has the first size, and the other sizes take turns. Settings that are not fixed are random. */
+  #settings(): CampaignSettings {
     const { exploration, varied } = this.#system;
     const { index, seed, options } = this.#request;
     const { hosts, settings } = options;
@@ -159,17 +155,13 @@ class CampaignSearch {
     const round = Math.floor(index / 2);
     const others = Math.max(1, sizes.length - 1);
     const size = index % 2 === 0 ? 0 : 1 + (round % others);
-    const earlierSearches = size === 0 ? round : Math.floor(round / others);
     const fixed = sizes[size] ?? sizes[0];
     const random = new Random(~seed);
     const chosen = Object.entries(varied).map(([name, values]) => [
       name,
       fixed?.[name] ?? random.pick(values),
     ]);
-    return {
-      settings: { ...fixed, ...Object.fromEntries(chosen) },
-      seesStalePackets: (size + earlierSearches) % 2 === 1,
-    };
+    return { ...fixed, ...Object.fromEntries(chosen) };
   }
 
   /** Replays the path in the simulator. If no violation occurs there, records a gap, which is NOT GREEN. */
@@ -210,7 +202,7 @@ class CampaignSearch {
     if (!simulated.hasLiveness) return undefined;
     const service = implementation ?? protocol;
     const random = new Random(seed);
-    let steps = HEALING_SHARE * (randomSteps + search.work);
+    let steps = HEALING_SHARE * (randomSteps + Math.min(search.work, MAX_WORK));
     for (const { config, path, times } of pathsOf(finished, search.rareBehaviours())) {
       if (steps <= 0 || signal?.aborted) break;
       const healing = { seed: random.below(2 ** 31), times };

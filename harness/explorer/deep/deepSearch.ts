@@ -3,7 +3,8 @@
  *
  * A deep bug needs several unlikely events in a row, and a random behaviour has the product of their probabilities.
  * This search keeps the shortest behaviour for each situation (`situations.ts`), returns to one that it has rarely
- * seen, and continues it for a few episodes (`episodes.ts`). So each unlikely event needs luck only once.
+ * seen, and continues it for a few episodes (`episodes.ts`). So each unlikely event needs luck only once. Some
+ * continuations begin at a hazard instead (`hazards.ts`).
  *
  * Returning comes from Go-Explore (Ecoffet and others, 2019). Episodes come from Twins (Bano and others, 2021), and
  * from testing with communication closure (Drăgoi and others, 2020).
@@ -14,28 +15,36 @@ import { Random } from '../../simulator/random.ts';
 import type { DescribedModel, DescribedState } from '../described/describedModel.ts';
 import type { DescribedMove, InternedHost } from '../described/describedMoves.ts';
 import type { Behaviour, BehaviourStep } from '../engine/model.ts';
-import { Archive } from './archive.ts';
+import { Archive, byVisits, byVisitsAndLength } from './archive.ts';
 import { Episodes, type Position, startAt } from './episodes.ts';
-import { drawProjections } from './projections.ts';
-import { Situations } from './situations.ts';
+import { Hazards } from './hazards.ts';
+import { drawProjections, fieldsOf } from './projections.ts';
+import { Situations, Tags } from './situations.ts';
 
 export interface DeepSearchOptions {
   readonly seed: number;
   /** The limit of steps, handler runs and packet checks together. It bounds both time and memory. */
   readonly maxWork: number;
-  /** Whether situations include stale packets. That finds bugs in recovery, and slows the search for others. */
-  readonly seesStalePackets: boolean;
   /** Reads a host's clock, if the model has time. */
   readonly clockOf?: ((host: InternedHost) => number) | undefined;
   /** Polled before each continuation, which also serves as a heartbeat. */
   readonly signal?: Pick<AbortSignal, 'aborted'> | undefined;
 }
 
-const EPISODES_PER_CONTINUATION = 3;
+const EPISODES_PER_CONTINUATION = 4;
+const EPISODES_PER_PURSUIT = 3;
 
-/** In a search that sees stale packets, the share of continuations that pursue restarts; see `episodes.ts`. */
-const PURSUES_RESTARTS = 0.25;
-const EPISODES_PER_PURSUIT = 4;
+/** The share of continuations that pursue restarts, if hosts restart; see `episodes.ts`. */
+const PURSUES_RESTARTS = 0.33;
+
+/** The probabilities of beginning at a hazard. */
+const BEGINS_AT = { stalePacketInPursuit: 0.7, stalePacket: 0.15, laggingHost: 0.2 };
+
+/** A hazard that is often passed may still be the only way to a rare one, so passing counts little. */
+const HAZARD_OPTIONS = { passingWeight: 0.1 };
+
+/** The probability that the choice of a situation favours short behaviours. */
+const PREFERS_SHORT = 0.6;
 
 /** Fewer situations than this are too coarse a guide, so the search then also returns to rare exact states. */
 const FEW_SITUATIONS = 1_000;
@@ -73,7 +82,10 @@ export class DeepSearch {
   /** One for each projection. */
   readonly #archives: readonly Archive[];
   /** Keyed by the exact states of the hosts. See {@link FEW_SITUATIONS}. */
-  readonly #exactStates = new Archive({ prefersShort: true });
+  readonly #exactStates = new Archive();
+  readonly #hazards: Hazards;
+  readonly #stalePackets = new Archive(HAZARD_OPTIONS);
+  readonly #laggingHosts = new Archive(HAZARD_OPTIONS);
   readonly #episodes: Episodes;
   readonly #recentEnds: Position[] = [];
   #continuations = 0;
@@ -87,16 +99,15 @@ export class DeepSearch {
     this.#random = random;
     this.#initials = [...model.initial()];
     const start = startAt(random.pick(this.#initials));
-    const projections = drawProjections(start.state.hosts, random, {
+    const fields = fieldsOf(start.state.hosts, random);
+    const projections = drawProjections(fields, random, {
       clockOf: options.clockOf,
       hasQuorums: model.hasQuorums,
     });
-    this.#situations = new Situations(
-      projections,
-      start.state,
-      options.seesStalePackets ? model : undefined,
-    );
-    this.#archives = projections.map(() => new Archive({ prefersShort: options.seesStalePackets }));
+    const tags = new Tags(start.state.hosts);
+    this.#situations = new Situations(projections, start.state, tags);
+    this.#hazards = new Hazards(fields, tags, model);
+    this.#archives = projections.map(() => new Archive());
     this.#episodes = new Episodes(model, random, start, (position) => this.#record(position));
     this.#record(start);
   }
@@ -119,15 +130,15 @@ export class DeepSearch {
   run(): Verdict {
     const model = this.#model;
     const episodes = this.#episodes;
-    const { maxWork, signal, seesStalePackets } = this.#options;
-    const mayPursue = seesStalePackets && model.spontaneousActions.includes(RESTART);
+    const { maxWork, signal } = this.#options;
+    const mayPursue = model.spontaneousActions.includes(RESTART);
     let fruitless = 0;
     while (this.work < maxWork && fruitless < MAX_FRUITLESS_CONTINUATIONS) {
       if (signal?.aborted) break;
       const foundBefore = this.#situationCount + model.createdMoves;
       const pursuesRestarts = mayPursue && this.#random.happens(PURSUES_RESTARTS);
       const length = pursuesRestarts ? EPISODES_PER_PURSUIT : EPISODES_PER_CONTINUATION;
-      episodes.run(this.#pickStart(), length, pursuesRestarts);
+      episodes.run(this.#pickStart(pursuesRestarts), length, pursuesRestarts);
       this.#recentEnds[this.#continuations++ % RECENT_BEHAVIOURS] = episodes.position;
       if (episodes.violation !== undefined) return episodes.violation;
       const violation =
@@ -159,18 +170,24 @@ export class DeepSearch {
     }
   }
 
-  #pickStart(): Position {
+  #pickStart(pursuesRestarts: boolean): Position {
     const random = this.#random;
     if (this.#initials.length > 1 && random.happens(STARTS_AFRESH))
       return startAt(random.pick(this.#initials));
+    const atStalePacket = pursuesRestarts ? BEGINS_AT.stalePacketInPursuit : BEGINS_AT.stalePacket;
+    if (!this.#stalePackets.isEmpty && random.happens(atStalePacket))
+      return this.#stalePackets.visitRare(random, byVisitsAndLength);
+    if (!this.#laggingHosts.isEmpty && random.happens(BEGINS_AT.laggingHost))
+      return this.#laggingHosts.visitRare(random, byVisitsAndLength);
     return this.#pickRare();
   }
 
   #pickRare(): Position {
     const random = this.#random;
+    const cost = random.happens(PREFERS_SHORT) ? byVisitsAndLength : byVisits;
     if (this.#situationCount < FEW_SITUATIONS && random.happens(0.5))
-      return this.#exactStates.visitRare(random);
-    return random.pick(this.#archives).visitRare(random);
+      return this.#exactStates.visitRare(random, cost);
+    return random.pick(this.#archives).visitRare(random, cost);
   }
 
   #record(position: Position): void {
@@ -180,12 +197,16 @@ export class DeepSearch {
       this.#exactStates.record(hash, position, this.#continuations);
     }
     const situations = this.#situations;
-    situations.observe(position);
+    situations.observe(position.state);
     let index = 0;
     for (const archive of this.#archives) {
       const situation = situations.hashes[index++] as number;
       if (archive.record(situation, position, this.#continuations)) this.#situationCount++;
     }
+    for (const hazard of this.#hazards.stalePackets(position))
+      this.#stalePackets.record(hazard, position, this.#continuations);
+    for (const hazard of this.#hazards.laggingHosts(position))
+      this.#laggingHosts.record(hazard, position, this.#continuations);
   }
 
   #behaviourTo({ initial, trail }: Position): Behaviour<DescribedState, DescribedMove> {

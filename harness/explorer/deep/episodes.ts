@@ -5,11 +5,13 @@
  * it causes within a random group of hosts. They are delivered in *waves*: each wave has the packets that the previous
  * one sent. The episode may end before any wave, and all other packets stay delayed. A few episodes thus make the
  * partial elections and partial writes that a deep bug needs, where independent random deliveries would need luck at
- * every step.
+ * every step. Some episodes deliver *depth first* instead, so that the smallest quorum replies before the other hosts
+ * receive anything.
  *
  * That a host has forgotten something at a restart shows only when messages from before it count again. So some
- * continuations *pursue restarts*. A host crashes between the sending of its messages and their arrival. It often takes
- * the next spontaneous step itself, and old packets from or to it overtake the new ones, in whole quorums.
+ * continuations *pursue restarts*. A host crashes between the sending of its messages and their arrival, and recovers.
+ * It often takes the next spontaneous step itself. Old packets from or to it arrive as soon as they have an effect
+ * again, in whole quorums.
  */
 import { TICK } from '../../../protocol/framework/described/discreteTime.ts';
 import { actionOfHandler } from '../../../protocol/framework/described/names.ts';
@@ -36,9 +38,6 @@ export interface DelayedPacket {
   readonly packet: InternedPacket;
   /** The sender's state after it has sent the packet. */
   readonly sender: InternedHost;
-  /** A cache for `situations.ts`: a later state of the sender, and a bit for each field that has regressed there. */
-  comparedWith: InternedHost;
-  regressed: number;
 }
 
 /** The end of a behaviour, from which the search can continue. */
@@ -48,7 +47,11 @@ export interface Position {
   readonly state: DescribedState;
   /** The number of moves, without those in which time passes. */
   readonly depth: number;
+  /** The number of episodes and of crashes within them. */
+  readonly episodes: number;
   readonly delayed: readonly DelayedPacket[];
+  /** The delayed packet that the last move has received. */
+  readonly received: DelayedPacket | undefined;
   /** The number of requests that each client has made. */
   readonly requests: Readonly<Record<string, number>>;
   /** The behaviour up to its last restart, if it has one. */
@@ -60,7 +63,9 @@ export const startAt = (initial: DescribedState): Position => ({
   trail: undefined,
   state: initial,
   depth: 0,
+  episodes: 0,
   delayed: [],
+  received: undefined,
   requests: {},
   lastRestart: undefined,
 });
@@ -69,7 +74,7 @@ const ARRIVES_LATE = 'a packet arrives late';
 
 /** The weights of the kinds of spontaneous steps; 1 for an action. A timer's period plays no part. */
 const WEIGHTS: Readonly<Record<string, number>> = {
-  [ARRIVES_LATE]: 1.5,
+  [ARRIVES_LATE]: 1.2,
   [RESTART]: 0.5,
   [TICK]: 2,
 };
@@ -77,33 +82,39 @@ const WEIGHTS: Readonly<Record<string, number>> = {
 /** Each call of `run` multiplies or divides each weight by up to e to this power, as in swarm testing. */
 const WEIGHT_SPREAD = 2;
 
+/** The probability that an episode begins at the same host as the previous one, as when a candidate tries again. */
+const STAYS_AT_HOST = 0.4;
+
 /** The probability that a host is in a new group. The host of the spontaneous step always is. */
-const JOINS_GROUP = 0.7;
+const JOINS_GROUP = 0.75;
 /** The probability that an episode reuses the previous group, if that includes the host of its spontaneous step. */
 const KEEPS_GROUP = 0.5;
 /** The share of episodes that do not end at random, so that a protocol of many rounds completes them. */
 const RUNS_TO_END = 0.3;
 const ENDS_BEFORE_WAVE = 0.4;
+const IS_DEPTH_FIRST = 0.6;
+const ENDS_BEFORE_PACKET = 0.2;
 /** The probability of a *follow-up*: a host at once takes an action that its previous step has enabled. */
 const FOLLOWS_UP = 0.9;
 /** The probability that a late packet is one that has not arrived before. */
 const IS_FIRST_DELIVERY = 0.7;
 
-/** The probabilities in a continuation that pursues restarts. It has at most one crash within an episode. */
+/** The probabilities in a continuation that pursues restarts. */
 const PURSUIT = {
-  crashesAgain: 0.6,
-  crashesBeforeWave: 0.3,
+  episodeMayCrash: 0.45,
+  crashesBeforeWave: 0.6,
   /** The wave stays delayed while the host recovers. Otherwise it arrives, and the host misses the rest of the episode. */
-  holdsWave: 0.5,
-  beginsWithOldPackets: 0.4,
+  holdsWave: 0.8,
+  beginsWithOldPackets: 0.3,
   beginsAtRestartedHost: 0.4,
-  oldPacketsOvertakeWave: 0.2,
+  revivedPacketsOvertakeWave: 0.7,
   runsToEnd: 0.7,
 };
 /** Old packets are those of this many moves before the restart. */
 const MAX_OLD_MOVES = 30;
 
 const MAX_WAVES = 12;
+const MAX_DEPTH_FIRST_PACKETS = 24;
 /** Bounds a wave in which every message causes a broadcast. */
 const MAX_WAVE_SIZE = 32;
 const MAX_FOLLOW_UPS = 3;
@@ -128,7 +139,8 @@ export class Episodes {
   #group: readonly boolean[] = [];
   #nextWave: InternedPacket[] = [];
   #pursuesRestarts = false;
-  #mayCrash = false;
+  /** The value of `episodes` for the next position. */
+  #episodes = 0;
 
   constructor(model: DescribedModel, random: Random, start: Position, onChange: OnChange) {
     this.position = start;
@@ -143,55 +155,95 @@ export class Episodes {
   run(from: Position, episodes: number, pursuesRestarts: boolean): void {
     const random = this.#random;
     this.#pursuesRestarts = pursuesRestarts;
-    this.#mayCrash =
-      pursuesRestarts && (from.lastRestart === undefined || random.happens(PURSUIT.crashesAgain));
     this.position = from;
     this.#weights = this.#kinds.map(
       (kind) => (WEIGHTS[kind] ?? 1) * Math.exp(WEIGHT_SPREAD * (2 * random.fraction() - 1)),
     );
+    let origin: number | undefined;
     for (let count = 0; count < episodes && this.violation === undefined; count++) {
+      const { state } = this.position;
       this.#nextWave = [];
-      const hostIndex =
-        this.#deliverOldPackets(PURSUIT.beginsWithOldPackets)
-        ?? this.#stepRestartedHost()
-        ?? this.#takeSpontaneousStep();
-      if (hostIndex === undefined) return;
-      this.#spreadFrom(hostIndex);
+      this.#episodes = this.position.episodes + 1;
+      origin = this.#begin(origin);
+      if (origin === undefined) return;
+      this.#drawGroup(origin);
+      if (!pursuesRestarts && random.happens(IS_DEPTH_FIRST)) this.#deliverDepthFirst();
+      else this.#deliverWaves(origin, state);
     }
   }
 
-  #spreadFrom(origin: number): void {
+  /** Takes the first step of an episode. Returns the host that has stepped. */
+  #begin(previousOrigin: number | undefined): number | undefined {
+    const receiver = this.#deliverOldPackets(PURSUIT.beginsWithOldPackets);
+    if (receiver !== undefined) return receiver;
+    const stays = !this.#pursuesRestarts && this.#random.happens(STAYS_AT_HOST);
+    const preferred = stays
+      ? previousOrigin
+      : this.#pursuedRestart(PURSUIT.beginsAtRestartedHost)?.move.before.place;
+    const origin = preferred === undefined ? undefined : this.#takeSpontaneousStep([preferred]);
+    return origin ?? this.#takeSpontaneousStep(this.#indices);
+  }
+
+  #drawGroup(origin: number): void {
     const random = this.#random;
-    if (!this.#group[origin] || !random.happens(KEEPS_GROUP))
-      this.#group = this.#indices.map(
-        (hostIndex) => hostIndex === origin || random.happens(JOINS_GROUP),
-      );
-    const runsToEnd = random.happens(this.#pursuesRestarts ? PURSUIT.runsToEnd : RUNS_TO_END);
-    for (let wave = 0; wave < MAX_WAVES && this.#nextWave.length > 0; wave++) {
-      if (!runsToEnd && random.happens(ENDS_BEFORE_WAVE)) return;
-      if (this.#mayCrash && random.happens(PURSUIT.crashesBeforeWave)) this.#crashSender(origin);
-      this.#deliverOldPackets(PURSUIT.oldPacketsOvertakeWave);
-      const packets = this.#nextWave.filter(({ destination }) => this.#group[destination]);
-      this.#nextWave = [];
-      for (const packet of random.shuffled(packets).slice(0, MAX_WAVE_SIZE)) this.#deliver(packet);
+    if (this.#group[origin] && random.happens(KEEPS_GROUP)) return;
+    this.#group = this.#indices.map(
+      (hostIndex) => hostIndex === origin || random.happens(JOINS_GROUP),
+    );
+  }
+
+  /** Removes the next wave, and returns its packets to the group in a random order. */
+  #takeWave(): readonly InternedPacket[] {
+    const packets = this.#nextWave.filter(({ destination }) => this.#group[destination]);
+    this.#nextWave = [];
+    return this.#random.shuffled(packets).slice(0, MAX_WAVE_SIZE);
+  }
+
+  #deliverDepthFirst(): void {
+    const runsToEnd = this.#random.happens(RUNS_TO_END);
+    const stack: InternedPacket[] = [];
+    for (let count = 0; count < MAX_DEPTH_FIRST_PACKETS; count++) {
+      stack.push(...this.#takeWave());
+      const packet = stack.pop();
+      if (packet === undefined || (!runsToEnd && this.#random.happens(ENDS_BEFORE_PACKET))) return;
+      this.#deliver(packet);
     }
   }
 
-  /** Restarts the episode's origin, or the sender of a packet of the next wave. */
-  #crashSender(origin: number): void {
+  /** `start` is the state before the episode. */
+  #deliverWaves(origin: number, start: DescribedState): void {
+    const random = this.#random;
+    let runsToEnd = random.happens(this.#pursuesRestarts ? PURSUIT.runsToEnd : RUNS_TO_END);
+    let mayCrash = this.#pursuesRestarts && random.happens(PURSUIT.episodeMayCrash);
+    let before = start;
+    for (let wave = 0; wave < MAX_WAVES && this.#nextWave.length > 0; wave++) {
+      if (mayCrash && random.happens(PURSUIT.crashesBeforeWave) && this.#crashSender(origin)) {
+        mayCrash = false;
+        runsToEnd = true;
+      }
+      this.#deliverOldPackets(PURSUIT.revivedPacketsOvertakeWave, before);
+      if (!runsToEnd && random.happens(ENDS_BEFORE_WAVE)) return;
+      before = this.position.state;
+      for (const packet of this.#takeWave()) this.#deliver(packet);
+    }
+  }
+
+  /** Restarts the episode's origin, or the sender of a packet of the next wave. Returns false if it may not crash. */
+  #crashSender(origin: number): boolean {
     const random = this.#random;
     const waveSize = this.#nextWave.length;
     const packet = random.pick(this.#nextWave);
     const sender = this.position.delayed.find((each) => each.packet === packet)?.sender.place;
     const hostIndex = random.pick([origin, sender ?? origin]);
     const move = this.#pickMove(hostIndex, RESTART);
-    if (move === undefined) return;
+    if (move === undefined) return false;
+    this.#episodes++;
     this.#takeAndFollowUp(move);
-    this.#mayCrash = false;
     if (random.happens(PURSUIT.holdsWave)) {
       this.#nextWave = this.#nextWave.slice(waveSize);
       this.#group = this.#group.map(() => true);
     } else this.#group = this.#group.with(hostIndex, false);
+    return true;
   }
 
   /** With this probability, returns the last restart, if the continuation pursues it. */
@@ -201,22 +253,11 @@ export class Episodes {
     return isPursued && this.#random.happens(probability) ? lastRestart : undefined;
   }
 
-  /** May let the restarted host take a spontaneous step, and then returns it. */
-  #stepRestartedHost(): number | undefined {
-    const hostIndex = this.#pursuedRestart(PURSUIT.beginsAtRestartedHost)?.move.before.place;
-    if (hostIndex === undefined) return undefined;
-    for (const action of this.#random.shuffled(this.#model.spontaneousActions)) {
-      const isOwn = action !== RESTART && action !== TICK && action !== CLIENT_SENDS;
-      const move = isOwn ? this.#pickMove(hostIndex, action) : undefined;
-      if (move === undefined) continue;
-      this.#takeAndFollowUp(move);
-      return hostIndex;
-    }
-    return undefined;
-  }
-
-  /** May deliver an old packet that changes its receiver, with the others of its type to that host. Returns the host. */
-  #deliverOldPackets(probability: number): number | undefined {
+  /**
+   * May deliver an old packet that changes its receiver, with the others of its type to that host. Returns the host.
+   * With `before`, the packet must be *revived*: it had no effect in that state.
+   */
+  #deliverOldPackets(probability: number, before?: DescribedState): number | undefined {
     const restart = this.#pursuedRestart(probability);
     if (restart === undefined) return undefined;
     const { state } = this.position;
@@ -227,7 +268,12 @@ export class Episodes {
           (packet.stays || state.inFlight.all.includes(packet))
           && !this.#isForbiddenDuplicate(packet),
       );
-    const first = old.find((packet) => this.#model.changesReceiver(state, packet));
+    const first = old.find(
+      (packet) =>
+        before?.hosts[packet.destination] !== state.hosts[packet.destination]
+        && this.#model.changesReceiver(state, packet)
+        && !(before && this.#model.changesReceiver(before, packet)),
+    );
     if (first === undefined) return undefined;
     const { destination, value } = first;
     const siblings = old.filter(
@@ -237,23 +283,23 @@ export class Episodes {
     return destination;
   }
 
-  /** Draws kinds of steps by weight until one is possible. Returns the host that has stepped. */
-  #takeSpontaneousStep(): number | undefined {
+  /** Draws kinds of steps by weight until one of these hosts can take one. Returns that host. */
+  #takeSpontaneousStep(hosts: readonly number[]): number | undefined {
     const weights = [...this.#weights];
     for (let left = weights.length; left > 0; left--) {
       const index = weightedIndex(weights, this.#random);
       weights[index] = 0;
-      const hostIndex = this.#takeKind(this.#kinds[index] as string);
+      const hostIndex = this.#takeKind(this.#kinds[index] as string, hosts);
       if (hostIndex !== undefined) return hostIndex;
     }
     return undefined;
   }
 
-  #takeKind(kind: string): number | undefined {
-    if (kind === ARRIVES_LATE) return this.#deliverLatePacket();
-    if (kind === CLIENT_SENDS) return this.#sendRequest();
-    if (kind === TICK) return this.#wait();
-    return this.#random.shuffled(this.#indices).find((hostIndex) => {
+  #takeKind(kind: string, hosts: readonly number[]): number | undefined {
+    if (kind === ARRIVES_LATE) return this.#deliverLatePacket(hosts);
+    if (kind === CLIENT_SENDS) return this.#sendRequest(hosts);
+    if (kind === TICK) return this.#wait(hosts);
+    return this.#random.shuffled(hosts).find((hostIndex) => {
       const move = this.#pickMove(hostIndex, kind);
       if (move !== undefined) this.#takeAndFollowUp(move);
       return move !== undefined;
@@ -266,7 +312,7 @@ export class Episodes {
   }
 
   /** Lets time pass for all hosts. Short waits are the most likely. */
-  #wait(): number {
+  #wait(hosts: readonly number[]): number {
     const length = Math.floor(MAX_TICKS ** (this.#random.fraction() ** 2));
     for (let tick = 0; tick < length; tick++) {
       for (const hostIndex of this.#indices) {
@@ -275,11 +321,11 @@ export class Episodes {
       }
     }
     if (this.violation === undefined) this.#onChange(this.position);
-    return this.#random.pick(this.#indices);
+    return this.#random.pick(hosts);
   }
 
   /** A client makes its next request, or retries its open one, at a host that reacts to it. */
-  #sendRequest(): number | undefined {
+  #sendRequest(hosts: readonly number[]): number | undefined {
     const random = this.#random;
     const { state, requests } = this.position;
     const client = random.pick(this.#model.clientNames);
@@ -291,6 +337,7 @@ export class Episodes {
     });
     for (const move of random.shuffled(moves)) {
       const packet = move.sends[0] as InternedPacket;
+      if (!hosts.includes(packet.destination)) continue;
       if (!this.#model.movesTowards(state, packet).some(changesSomething)) continue;
       this.position = { ...this.position, requests: { ...requests, [client]: id } };
       this.#take(move);
@@ -301,12 +348,12 @@ export class Episodes {
     return undefined;
   }
 
-  #deliverLatePacket(): number | undefined {
+  #deliverLatePacket(hosts: readonly number[]): number | undefined {
     const { state } = this.position;
     for (let attempt = 0; attempt < LATE_PACKET_ATTEMPTS; attempt++) {
       const packet = this.#pickLatePacket();
       if (packet === undefined) return undefined;
-      if (this.#isForbiddenDuplicate(packet)) continue;
+      if (!hosts.includes(packet.destination) || this.#isForbiddenDuplicate(packet)) continue;
       const moves = this.#model.movesTowards(state, packet);
       if (!moves.some(({ before, after }) => before !== after || !packet.stays)) continue;
       this.#deliver(packet);
@@ -391,7 +438,9 @@ export class Episodes {
       lastRestart: move.action === RESTART ? trail : this.position.lastRestart,
       state,
       depth: isTick ? depth : depth + 1,
+      episodes: this.#episodes,
       delayed: delayedAfter(delayed, move),
+      received: move.packet && delayed.find(({ packet }) => packet === move.packet),
       requests,
     };
     const isChanged = move.before !== move.after || state.memory !== before.memory;
@@ -423,8 +472,7 @@ function delayedAfter(
   if (received === undefined && sends.length === 0) return before;
   const delayed = before.filter(({ packet }) => packet !== received && !sends.includes(packet));
   for (const packet of sends) {
-    if (packet.destination !== OUTSIDE)
-      delayed.push({ packet, sender, comparedWith: sender, regressed: 0 });
+    if (packet.destination !== OUTSIDE) delayed.push({ packet, sender });
   }
   return delayed.length > MAX_DELAYED ? delayed.slice(-MAX_DELAYED) : delayed;
 }

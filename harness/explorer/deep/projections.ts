@@ -42,7 +42,7 @@ const SEES_SETS_OF_HOSTS = 0.2;
 const EMPTY_MAP = new Map();
 
 /** The leaves of the hosts' states. Hosts of different roles share the fields that have the same name. */
-function fieldsOf(hosts: readonly InternedHost[], random: Random): readonly Field[] {
+export function fieldsOf(hosts: readonly InternedHost[], random: Random): readonly Field[] {
   const names = new Set<unknown>(hosts.map(({ seen }) => seen.name));
   const withoutHosts = (value: unknown): unknown =>
     isCollection(value) && names.has(value.keys().next().value) ? EMPTY_MAP : value;
@@ -77,11 +77,11 @@ interface Extras {
 
 /** Returns projections of two kinds: the fields of a whole nested record, and a few random fields of one record. */
 export function drawProjections(
-  hosts: readonly InternedHost[],
+  ofHosts: readonly Field[],
   random: Random,
   { clockOf, hasQuorums }: Extras,
 ): readonly Projection[] {
-  const fields = [...fieldsOf(hosts, random), ...(hasQuorums ? [COLLECTED] : [])];
+  const fields = [...ofHosts, ...(hasQuorums ? [COLLECTED] : [])];
   const fieldsIn = (parent: string) => fields.filter((field) => field.parent === parent);
   const records = [...new Set(fields.map(({ parent }) => parent))].filter((name) => name !== '');
   const wholeRecords = random

@@ -58,12 +58,19 @@ export function relationOf(a: unknown, b: unknown): number {
   return DIVERGED + longer + 4 * compare(a[common], b[common]) + 16 * compare(a.at(-1), b.at(-1));
 }
 
+export const hasPrefix = (list: unknown, prefix: readonly unknown[]): boolean =>
+  Array.isArray(list)
+  && list.length >= prefix.length
+  && commonLength(list, prefix) === prefix.length;
+
+/** True for two lists of which neither is a prefix of the other. */
+export const haveDiverged = (a: readonly unknown[], b: unknown): boolean =>
+  Array.isArray(b) && commonLength(a, b) < Math.min(a.length, b.length);
+
 /** True if a number has decreased, or a list or Map has lost items, as after a restart or a truncation. */
 export function hasRegressed(before: unknown, after: unknown): boolean {
   if (before === after) return false;
   if (typeof before === 'number') return typeof after === 'number' && after < before;
   if (before instanceof Map) return after instanceof Map && after.size < before.size;
-  return (
-    Array.isArray(before) && Array.isArray(after) && commonLength(before, after) < before.length
-  );
+  return Array.isArray(before) && Array.isArray(after) && !hasPrefix(after, before);
 }

@@ -2,17 +2,13 @@
  * # Situations: system states without their numbers and names
  *
  * A situation records how the hosts compare in the fields of a projection: whose number is greater, whose list is a
- * prefix, which lists diverge. It may also record which hosts have *stale* packets: delayed ones that would still have an
- * effect, although their sender has regressed since. The hosts of such a state look harmless.
- *
- * A situation does not depend on the order of the hosts.
+ * prefix, which lists diverge. It does not depend on the order of the hosts.
  */
-import type { DescribedModel, DescribedState } from '../described/describedModel.ts';
+import type { DescribedState } from '../described/describedModel.ts';
 import type { InternedHost } from '../described/describedMoves.ts';
 import { mix } from '../described/fingerprinter.ts';
-import type { DelayedPacket, Position } from './episodes.ts';
 import type { Comparison, Field, Projection } from './projections.ts';
-import { hasRegressed, magnitudeOf, relationOf } from './relations.ts';
+import { magnitudeOf, relationOf } from './relations.ts';
 
 /** Strings beyond this number are data rather than phases, and all look the same. */
 const MAX_STRINGS = 64;
@@ -26,6 +22,31 @@ const COUNTS_EVERY = 8;
 
 /** The values on a matrix's diagonal. Strings are numbered from `firstString`, in the order in which they appear. */
 const TAGS = { other: 0, me: 1, host: 2, true: 3, false: 4, absent: 5, firstString: 6 };
+
+/** Numbers the values that have no magnitude. */
+export class Tags {
+  readonly #names: ReadonlySet<string>;
+  readonly #strings = new Map<string, number>();
+
+  constructor(hosts: readonly InternedHost[]) {
+    this.#names = new Set(hosts.map(({ seen }) => seen.name));
+  }
+
+  of(value: unknown, { seen }: InternedHost): number {
+    if (typeof value === 'boolean') return value ? TAGS.true : TAGS.false;
+    if (value === undefined || value === null) return TAGS.absent;
+    if (typeof value !== 'string') return TAGS.other;
+    if (this.#names.has(value)) return value === seen.name ? TAGS.me : TAGS.host;
+    return this.ofString(value);
+  }
+
+  ofString(text: string): number {
+    const strings = this.#strings;
+    if (!strings.has(text) && strings.size < MAX_STRINGS)
+      strings.set(text, TAGS.firstString + strings.size);
+    return strings.get(text) ?? TAGS.other;
+  }
+}
 
 /** The results of one comparison for each ordered pair of hosts, in the latest state. */
 class RelationMatrix {
@@ -85,36 +106,24 @@ type Describe = (value: unknown, host: InternedHost) => number;
 const relate = (a: unknown, b: unknown): number =>
   b === undefined || !(typeof a === 'number' || typeof a === 'object') ? 0 : relationOf(a, b);
 
-type Receivers = Pick<DescribedModel, 'changesReceiver'>;
-
 interface Projected {
   readonly matrices: readonly RelationMatrix[];
-  /** The bits of its fields in {@link DelayedPacket.regressed}. */
-  readonly mask: number;
   /** True if the hash also depends on how often each relation occurs. See `MAX_COUNTED_HOSTS`. */
   readonly countsPairs: boolean;
   hostsHash: number;
 }
 
 export class Situations {
-  /** The situation of the latest position, for each projection. */
+  /** The situation of the latest state, for each projection. */
   readonly hashes: Int32Array;
   readonly #projected: readonly Projected[];
   readonly #matrices: readonly RelationMatrix[];
-  readonly #fields: readonly Field[];
-  readonly #receivers: Receivers | undefined;
-  readonly #names: ReadonlySet<string>;
-  readonly #strings = new Map<string, number>();
+  readonly #tags: Tags;
   readonly #sums: Int32Array;
   #hosts: readonly InternedHost[] = [];
   #view: unknown;
 
-  /** Without `receivers`, situations do not include stale packets. */
-  constructor(
-    projections: readonly Projection[],
-    { hosts }: DescribedState,
-    receivers: Receivers | undefined,
-  ) {
+  constructor(projections: readonly Projection[], { hosts }: DescribedState, tags: Tags) {
     const fields = [...new Set(projections.flat(2))];
     const matrices = new Map<number, RelationMatrix>();
     const matrixOf = (comparison: Comparison): RelationMatrix => {
@@ -125,21 +134,17 @@ export class Situations {
     };
     this.#projected = projections.map((projection, index) => ({
       matrices: projection.map(matrixOf),
-      mask: projection.reduce((mask, [field]) => mask | bitOf(fields.indexOf(field)), 0),
       countsPairs: hosts.length <= MAX_COUNTED_HOSTS || index % COUNTS_EVERY === 0,
       hostsHash: 0,
     }));
-    this.#receivers = receivers;
-    this.#fields = fields;
+    this.#tags = tags;
     this.#matrices = [...matrices.values()];
-    this.#names = new Set(hosts.map(({ seen }) => seen.name));
     this.#sums = new Int32Array(hosts.length ** 2);
     this.hashes = new Int32Array(projections.length);
   }
 
-  /** Updates {@link hashes}. Only the fields that differ from the previous position are compared again. */
-  observe(position: Position): void {
-    const { state } = position;
+  /** Updates {@link hashes}. Only the fields that differ from the previous state are compared again. */
+  observe(state: DescribedState): void {
     const { view } = state.memory.value;
     const hasViewChanged = view !== this.#view;
     this.#view = view;
@@ -148,14 +153,12 @@ export class Situations {
       for (const matrix of this.#matrices) matrix.update(host, this.#describe, hasViewChanged);
     }
     this.#hosts = state.hosts;
-    const stale = this.#staleFields(position);
     const callsHash = this.#hashOfCalls(state);
     let index = 0;
     for (const projected of this.#projected) {
       if (projected.matrices.some(hasChanged)) projected.hostsHash = this.#hashOfHosts(projected);
-      const staleHash = stale?.reduce((sum, fields) => sum + mix(fields & projected.mask), 0) ?? 0;
       // Open calls multiply the situations, so only every second projection has them.
-      this.hashes[index] = projected.hostsHash + staleHash + (index % 2) * callsHash;
+      this.hashes[index] = projected.hostsHash + (index % 2) * callsHash;
       index++;
     }
     for (const matrix of this.#matrices) matrix.hasChanged = false;
@@ -187,62 +190,18 @@ export class Situations {
     return hash;
   }
 
-  /** For each host, a bit for each field that has regressed (see `hasRegressed`) since it sent a stale packet. */
-  #staleFields({ state, delayed }: Position): readonly number[] | undefined {
-    if (this.#receivers === undefined) return undefined;
-    let fields: number[] | undefined;
-    for (const each of delayed) {
-      const hostIndex = each.sender.place;
-      const added = this.#regressedFields(each) & ~(fields?.[hostIndex] ?? 0);
-      if (added === 0 || !this.#receivers.changesReceiver(state, each.packet)) continue;
-      fields ??= state.hosts.map(() => 0);
-      fields[hostIndex] = (fields[hostIndex] as number) | added;
-    }
-    return fields;
-  }
-
   #hashOfCalls({ memory }: DescribedState): number {
     const open = memory.value.calls?.open;
     let sum = 0;
-    for (const client in open) sum += mix(this.#tagOfString(open[client]?.type ?? ''));
+    for (const client in open) sum += mix(this.#tags.ofString(open[client]?.type ?? ''));
     return sum | 0;
   }
 
-  #regressedFields(delayed: DelayedPacket): number {
-    const { sender } = delayed;
-    const now = this.#hosts[sender.place];
-    if (now === undefined || now === delayed.comparedWith) return delayed.regressed;
-    let regressed = 0;
-    let index = 0;
-    for (const { read } of this.#fields) {
-      if (hasRegressed(read(sender), read(now))) regressed |= bitOf(index);
-      index++;
-    }
-    delayed.comparedWith = now;
-    delayed.regressed = regressed;
-    return regressed;
-  }
-
   /** Returns a diagonal cell: a tag, or for a list its relation to the specification's view, if that is a list. */
-  readonly #describe: Describe = (value, { seen }) => {
-    if (typeof value === 'boolean') return value ? TAGS.true : TAGS.false;
-    if (value === undefined || value === null) return TAGS.absent;
-    if (Array.isArray(value))
-      return Array.isArray(this.#view) ? relationOf(value, this.#view) : TAGS.other;
-    if (typeof value !== 'string') return TAGS.other;
-    if (this.#names.has(value)) return value === seen.name ? TAGS.me : TAGS.host;
-    return this.#tagOfString(value);
-  };
-
-  #tagOfString(text: string): number {
-    const strings = this.#strings;
-    if (!strings.has(text) && strings.size < MAX_STRINGS)
-      strings.set(text, TAGS.firstString + strings.size);
-    return strings.get(text) ?? TAGS.other;
-  }
+  readonly #describe: Describe = (value, host) =>
+    Array.isArray(value) && Array.isArray(this.#view)
+      ? relationOf(value, this.#view)
+      : this.#tags.of(value, host);
 }
 
 const hasChanged = (matrix: RelationMatrix): boolean => matrix.hasChanged;
-
-/** Fields may share a bit, which only merges some situations. */
-const bitOf = (field: number): number => 1 << (field % 30);
