@@ -18,15 +18,16 @@ const BUGS = [
   ['Kafka, before KIP-279', './deep/kafka.js', 'one-round'],
   ['Paxos, a reused ballot', './deep/reusedBallot.js', 'reused-ballot'],
   ['Viewstamped Replication, diskless recovery', './deep/viewstamped.js', 'diskless'],
+  ['A recovery without nonces', '../../examples/diskless.js', 'careless', 'recovery'],
 ] as const;
 
 const ignore = (): void => {};
 
 /** Returns the processor seconds of a campaign in one thread, or `undefined` if it finds no violation. */
-async function secondsToViolation(module: string, wrong: string, seed: number) {
+async function secondsToViolation(module: string, settings: Record<string, string>, seed: number) {
   const system = await loadSystem(module);
   const service = campaignAt(system);
-  const request = requestFor(service, { settings: { wrong } }, { module, seed, jobs: 1 });
+  const request = requestFor(service, { settings }, { module, seed, jobs: 1 });
   const silent = { showsProgress: false, note: ignore, onFailure: ignore, onInterim: ignore };
   const runner = threadedRunner({ service, companions: [], ...silent });
   const before = processorTime();
@@ -43,14 +44,14 @@ export const DEEP_BUGS: Benchmark = {
   method: `
     Each repetition is a default campaign of a model with one wrong rule, on one thread, with another seed. Its time
     includes the first exploration and shrinking. The deep search was developed with these models.`,
-  timeoutMinutes: 20,
+  timeoutMinutes: 30,
   async measure({ quick, runs, numbers: [seeds = runs] }) {
     const rows: Row[] = [];
-    for (const [title, path, wrong] of quick ? BUGS.slice(2, 3) : BUGS) {
+    for (const [title, path, value, setting = 'wrong'] of quick ? BUGS.slice(2, 3) : BUGS) {
       const module = fileURLToPath(new URL(path, import.meta.url));
       const times: number[] = [];
       for (let seed = 1; seed <= seeds; seed++) {
-        const seconds = await secondsToViolation(module, wrong, seed);
+        const seconds = await secondsToViolation(module, { [setting]: value }, seed);
         if (seconds !== undefined) times.push(seconds);
       }
       rows.push([title, `${times.length} of ${seeds}`, times.length > 0 ? summarise(times) : '']);
