@@ -47,6 +47,9 @@ function shrunkWith(next, extra = () => 0) {
   expect([violation.boundary, faults['a host was started again'] > 0]).toEqual(['B1', true]);
   const shrunk = shrink(behaviours, schedule, violation).schedule;
   expect(behaviours.replay(shrunk).violation.clause).toBe(violation.clause);
+  // Restarts have set the clocks back.
+  const clocks = shrunk.events.flatMap(({ clock }) => clock ?? []);
+  expect(clocks.filter((clock) => clock < 0 || clock % 100 !== 0)).toEqual([]);
   return shrunk.events;
 }
 

@@ -339,10 +339,7 @@ class Shrinker {
 
   /** An implementation fires every timer that is due, so a long wait costs events that nothing else needs. */
   #shortenWait(index: number): void {
-    for (const wait of [0, ...WAITS_MS]) {
-      const events = withWait(this.#events.all, index, wait);
-      if (events === undefined || this.#try(events)) return;
-    }
+    for (const events of withRoundWait(this.#events.all, index)) if (this.#try(events)) return;
   }
 
   /** Tries to go on without disks, which also removes all restarts. */
@@ -636,35 +633,47 @@ export const withZeroClocks = (events: readonly ScheduledEvent[]): ScheduledEven
     : events.map((event) => ('step' in event ? { ...event, clock: 0 } : event));
 
 /**
- * Shortens the delay before a step to `wait`, and shifts its host's later readings to match. A host's first delay
- * begins at 0. Returns `undefined` if the delay is not longer.
+ * Yields the events with ever longer round delays before a step, up to the first that covers its own. The host's clock
+ * starts at 0, and its later readings keep their distances but never go back.
  */
-function withWait(
+function* withRoundWait(
   events: readonly ScheduledEvent[],
   index: number,
-  wait: number,
-): ScheduledEvent[] | undefined {
+): Iterable<ScheduledEvent[]> {
   const event = events[index];
-  if (event === undefined || !('step' in event) || hasTime(events)) return undefined;
+  if (event === undefined || !('step' in event) || hasTime(events)) return;
   const isOwn = (each: ScheduledEvent): each is typeof event =>
     'step' in each && each.step === event.step;
-  const delay = event.clock - (events.slice(0, index).findLast(isOwn)?.clock ?? 0);
-  if (Math.abs(delay) <= wait) return undefined;
-  return events.map((each, i) =>
-    i >= index && isOwn(each) ? { ...each, clock: each.clock - delay + wait } : each,
-  );
+  const start = events.slice(0, index).findLast(isOwn)?.clock ?? 0;
+  for (const wait of [0, ...WAITS_MS]) {
+    if (event.clock === start + wait) return;
+    let previous = event.clock;
+    let clock = start + wait;
+    yield events.map((each, i) => {
+      if (i < index || !isOwn(each)) return each;
+      clock += Math.abs(each.clock - previous);
+      previous = each.clock;
+      return { ...each, clock };
+    });
+    if (wait >= Math.abs(event.clock - start)) return;
+  }
 }
 
-/** Removes the delay between an event and its host's next one. */
+/** Removes the delay between an event and its host's next one, and shifts the host's later readings to match. */
 function withoutWait(
   events: readonly ScheduledEvent[],
   index: number,
 ): ScheduledEvent[] | undefined {
   const event = events[index];
-  if (event === undefined || !('step' in event)) return undefined;
-  const isNext = (each: ScheduledEvent, i: number): boolean =>
-    i > index && 'step' in each && each.step === event.step;
-  return withWait(events, events.findIndex(isNext), 0);
+  if (event === undefined || !('step' in event) || hasTime(events)) return undefined;
+  const { step, clock } = event;
+  const next = events.findIndex((each, i) => i > index && 'step' in each && each.step === step);
+  const after = events[next];
+  if (after === undefined || !('step' in after) || after.clock === clock) return undefined;
+  const gap = after.clock - clock;
+  return events.map((each, i) =>
+    i >= next && 'step' in each && each.step === step ? { ...each, clock: each.clock - gap } : each,
+  );
 }
 
 /** Sets an event's clock reading to that of the previous event. */
