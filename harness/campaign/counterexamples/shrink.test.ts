@@ -11,7 +11,7 @@ import { NO_FAULTS } from '../../simulator/faults/faults.ts';
 import { type Behaviours, protocolBehavioursOf } from '../behaviour/behaviour.ts';
 import { type BehaviourOutcome, emptyOutcome, endOf } from '../behaviour/outcome.ts';
 import type { Schedule, ScheduledEvent } from '../behaviour/schedule.ts';
-import { shrink, simplify } from './shrink.ts';
+import { shrink, shrinkAll, simplify } from './shrink.ts';
 
 /** A step of host a, b or c, identified by its clock reading. */
 const step = (clock: number): ScheduledEvent => ({ step: 'abc'[clock % 3] ?? 'a', clock });
@@ -170,6 +170,46 @@ describe('shrinking', () => {
     expect(sizes[0]).toBeGreaterThan(30);
     // The lock is granted and accepted eight times.
     expect(sizes[1]).toBe(16);
+  });
+});
+
+describe("an implementation's wrong step", () => {
+  const violation = new HostViolation(
+    { host: 'a', step: 0, action: 'x' },
+    { failed: 'it is legal' },
+  );
+  const behavioursOf = (hosts, fails) => ({
+    never: [],
+    hosts,
+    explainsSteps: true,
+    replay({ events: all }) {
+      const events = all.filter((event) => hosts.includes(event.step));
+      const end = endOf(fails(events) ? violation : undefined);
+      return { ...emptyOutcome(end), schedule: { events } };
+    },
+  });
+
+  test('loses a step together with the wait for it', () => {
+    const behaviours = behavioursOf(['a'], (events) =>
+      ['0,100,100', '0,0'].includes(clocksOf({ events }).join()),
+    );
+    const events = [0, 100, 100].map((clock) => ({ step: 'a', clock }));
+    expect(clocksOf(shrink(behaviours, { events }, violation).schedule)).toEqual([0, 0]);
+  });
+
+  test('moves to another host if the smaller configuration lacks its own', () => {
+    const service = {
+      usual: { hosts: 2 },
+      behaviours: ({ hosts }) =>
+        behavioursOf(
+          [...'abcd'].slice(0, hosts),
+          (events) => events.length === hosts && events.at(-1).action === 'x',
+        ),
+    };
+    const others = [...'abc'].map((host) => ({ step: host, clock: 0 }));
+    const events = [...others, { step: 'd', clock: 0, action: 'x' }];
+    const { config } = shrinkAll(service, { config: { hosts: 4 } }, { events }, violation);
+    expect(config).toEqual({ hosts: 2 });
   });
 });
 

@@ -360,6 +360,7 @@ class Shrinker {
       () => this.#cutNumbered(),
       () => isShort() && this.#cutPairs(),
       () => this.#cutSenders(),
+      () => this.#isOfLastStep && this.#rewrite(withoutTimeout),
       () => this.#rewrite((events, index) => withHostsSwapped(events, index, hosts)),
       () => this.#rewrite(withChoiceChanged),
       () => isShort() || this.#rewrite(withoutSpontaneousPair),
@@ -437,10 +438,23 @@ class Shrinker {
     this.#behaviours = behaviours;
     this.#rejected = new Map();
     const isSame = this.#try(this.#events.all, { skipsPreview: true });
-    if (isSame || (plan !== undefined && this.#search(plan))) return true;
+    if (isSame || (plan ? this.#search(plan) : this.#replaceHosts(before))) return true;
     this.#behaviours = before;
     this.#rejected = rejected;
     return false;
+  }
+
+  /** Tries to let a remaining host take the steps of one that only the configuration `before` has. */
+  #replaceHosts(before: Behaviours): boolean {
+    if (!this.#isOfLastStep) return false;
+    const { hosts = [] } = this.#behaviours;
+    const attempt = { wanted: this.best.outcome.received, skipsPreview: true };
+    const isReplaced = (dropped: string): boolean =>
+      !hosts.includes(dropped)
+      && hosts.some((host) =>
+        this.#try(withNamesSwapped(this.#events.all, [host, dropped]), attempt),
+      );
+    return before.hosts?.some(isReplaced) === true;
   }
 
   #search(plan: Plan): boolean {
@@ -657,6 +671,16 @@ function* withRoundWait(
     });
     if (wait >= Math.abs(event.clock - start)) return;
   }
+}
+
+/** Removes a step together with the delay before it. Otherwise its timer would fire in the host's next step. */
+function* withoutTimeout(rewrite: Rewrite, index: number): Iterable<Rewrite> {
+  const [events] = withRoundWait(
+    rewrite.map(({ event }) => event),
+    index,
+  );
+  if (events)
+    yield events.map((event, i) => ({ event, received: rewrite[i]?.received })).toSpliced(index, 1);
 }
 
 /** Removes the delay between an event and its host's next one, and shifts the host's later readings to match. */
