@@ -35,10 +35,10 @@ const EPISODES_PER_CONTINUATION = 4;
 const EPISODES_PER_PURSUIT = 3;
 
 /** The share of continuations that pursue restarts, if hosts restart; see `episodes.ts`. */
-const PURSUES_RESTARTS = 0.33;
+const PURSUES_RESTARTS = 0.36;
 
 /** The probabilities of beginning at a hazard. */
-const BEGINS_AT = { stalePacketInPursuit: 0.7, stalePacket: 0.15, laggingHost: 0.2 };
+const BEGINS_AT = { stalePacketInPursuit: 0.6, stalePacket: 0.15, laggingHost: 0.2 };
 
 /** A hazard that is often passed may still be the only way to a rare one, so passing counts little. */
 const HAZARD_OPTIONS = { passingWeight: 0.1 };
@@ -85,6 +85,7 @@ export class DeepSearch {
   readonly #exactStates = new Archive();
   readonly #hazards: Hazards;
   readonly #stalePackets = new Archive(HAZARD_OPTIONS);
+  readonly #staleInContext = new Archive(HAZARD_OPTIONS);
   readonly #laggingHosts = new Archive(HAZARD_OPTIONS);
   readonly #episodes: Episodes;
   readonly #recentEnds: Position[] = [];
@@ -175,16 +176,18 @@ export class DeepSearch {
     if (this.#initials.length > 1 && random.happens(STARTS_AFRESH))
       return startAt(random.pick(this.#initials));
     const atStalePacket = pursuesRestarts ? BEGINS_AT.stalePacketInPursuit : BEGINS_AT.stalePacket;
-    if (!this.#stalePackets.isEmpty && random.happens(atStalePacket))
-      return this.#stalePackets.visitRare(random, byVisitsAndLength);
+    const stale = random.pick([this.#stalePackets, this.#staleInContext]);
+    if (!stale.isEmpty && random.happens(atStalePacket))
+      return stale.visitRare(random, byVisitsAndLength);
     if (!this.#laggingHosts.isEmpty && random.happens(BEGINS_AT.laggingHost))
       return this.#laggingHosts.visitRare(random, byVisitsAndLength);
-    return this.#pickRare();
+    return this.#pickRare(pursuesRestarts);
   }
 
-  #pickRare(): Position {
+  /** A pursuit begins early, so that the hazards that it finds have few needless steps. */
+  #pickRare(mustBeShort = false): Position {
     const random = this.#random;
-    const cost = random.happens(PREFERS_SHORT) ? byVisitsAndLength : byVisits;
+    const cost = mustBeShort || random.happens(PREFERS_SHORT) ? byVisitsAndLength : byVisits;
     if (this.#situationCount < FEW_SITUATIONS && random.happens(0.5))
       return this.#exactStates.visitRare(random, cost);
     return random.pick(this.#archives).visitRare(random, cost);
@@ -203,8 +206,10 @@ export class DeepSearch {
       const situation = situations.hashes[index++] as number;
       if (archive.record(situation, position, this.#continuations)) this.#situationCount++;
     }
-    for (const hazard of this.#hazards.stalePackets(position))
-      this.#stalePackets.record(hazard, position, this.#continuations);
+    const { alone, inContext } = this.#hazards.stalePackets(position);
+    for (const hazard of alone) this.#stalePackets.record(hazard, position, this.#continuations);
+    for (const hazard of inContext)
+      this.#staleInContext.record(hazard, position, this.#continuations);
     for (const hazard of this.#hazards.laggingHosts(position))
       this.#laggingHosts.record(hazard, position, this.#continuations);
   }

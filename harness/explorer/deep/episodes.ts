@@ -38,6 +38,7 @@ export interface DelayedPacket {
   readonly packet: InternedPacket;
   /** The sender's state after it has sent the packet. */
   readonly sender: InternedHost;
+  readonly hasSenderRestarted: boolean;
 }
 
 /** The end of a behaviour, from which the search can continue. */
@@ -98,18 +99,26 @@ const ENDS_BEFORE_PACKET = 0.2;
 const FOLLOWS_UP = 0.9;
 /** The probability that a late packet is one that has not arrived before. */
 const IS_FIRST_DELIVERY = 0.7;
+/** The probability that the other delayed packets to its host arrive with it. */
+const RELEASES_BACKLOG = 0.4;
 
 /** The probabilities in a continuation that pursues restarts. */
 const PURSUIT = {
-  episodeMayCrash: 0.45,
-  crashesBeforeWave: 0.6,
+  /** Before a crash, only one packet of a wave arrives. So no other host knows what its receiver forgets. */
+  informsOneHost: 0.6,
+  crashesBeforeWave: 0.55,
   /** The wave stays delayed while the host recovers. Otherwise it arrives, and the host misses the rest of the episode. */
   holdsWave: 0.8,
-  beginsWithOldPackets: 0.3,
-  beginsAtRestartedHost: 0.4,
+  crashesOrigin: 0.4,
   revivedPacketsOvertakeWave: 0.7,
+  releasesBacklog: 0.4,
+  /** The group has the restarted host, and every other one with `joinsItsGroup`. */
+  includesRestartedHost: 0.7,
+  joinsItsGroup: 0.55,
   runsToEnd: 0.7,
 };
+/** More such probabilities. A continuation sets each to 0 half of the time, as in swarm testing. */
+const TACTICS = { episodeMayCrash: 0.75, beginsWithOldPackets: 0.5, beginsAtRestartedHost: 0.6 };
 /** Old packets are those of this many moves before the restart. */
 const MAX_OLD_MOVES = 30;
 
@@ -139,6 +148,7 @@ export class Episodes {
   #group: readonly boolean[] = [];
   #nextWave: InternedPacket[] = [];
   #pursuesRestarts = false;
+  #tactics = TACTICS;
   /** The value of `episodes` for the next position. */
   #episodes = 0;
 
@@ -155,6 +165,12 @@ export class Episodes {
   run(from: Position, episodes: number, pursuesRestarts: boolean): void {
     const random = this.#random;
     this.#pursuesRestarts = pursuesRestarts;
+    const orNever = (probability: number) => random.pick([probability, 0]);
+    this.#tactics = {
+      episodeMayCrash: orNever(TACTICS.episodeMayCrash),
+      beginsWithOldPackets: orNever(TACTICS.beginsWithOldPackets),
+      beginsAtRestartedHost: orNever(TACTICS.beginsAtRestartedHost),
+    };
     this.position = from;
     this.#weights = this.#kinds.map(
       (kind) => (WEIGHTS[kind] ?? 1) * Math.exp(WEIGHT_SPREAD * (2 * random.fraction() - 1)),
@@ -174,12 +190,12 @@ export class Episodes {
 
   /** Takes the first step of an episode. Returns the host that has stepped. */
   #begin(previousOrigin: number | undefined): number | undefined {
-    const receiver = this.#deliverOldPackets(PURSUIT.beginsWithOldPackets);
+    const receiver = this.#deliverOldPackets(this.#tactics.beginsWithOldPackets);
     if (receiver !== undefined) return receiver;
     const stays = !this.#pursuesRestarts && this.#random.happens(STAYS_AT_HOST);
     const preferred = stays
       ? previousOrigin
-      : this.#pursuedRestart(PURSUIT.beginsAtRestartedHost)?.move.before.place;
+      : this.#pursuedRestart(this.#tactics.beginsAtRestartedHost)?.move.before.place;
     const origin = preferred === undefined ? undefined : this.#takeSpontaneousStep([preferred]);
     return origin ?? this.#takeSpontaneousStep(this.#indices);
   }
@@ -187,8 +203,10 @@ export class Episodes {
   #drawGroup(origin: number): void {
     const random = this.#random;
     if (this.#group[origin] && random.happens(KEEPS_GROUP)) return;
+    const restarted = this.#pursuedRestart(PURSUIT.includesRestartedHost)?.move.before.place;
+    const joins = restarted === undefined ? JOINS_GROUP : PURSUIT.joinsItsGroup;
     this.#group = this.#indices.map(
-      (hostIndex) => hostIndex === origin || random.happens(JOINS_GROUP),
+      (hostIndex) => hostIndex === origin || hostIndex === restarted || random.happens(joins),
     );
   }
 
@@ -214,7 +232,7 @@ export class Episodes {
   #deliverWaves(origin: number, start: DescribedState): void {
     const random = this.#random;
     let runsToEnd = random.happens(this.#pursuesRestarts ? PURSUIT.runsToEnd : RUNS_TO_END);
-    let mayCrash = this.#pursuesRestarts && random.happens(PURSUIT.episodeMayCrash);
+    let mayCrash = this.#pursuesRestarts && random.happens(this.#tactics.episodeMayCrash);
     let before = start;
     for (let wave = 0; wave < MAX_WAVES && this.#nextWave.length > 0; wave++) {
       if (mayCrash && random.happens(PURSUIT.crashesBeforeWave) && this.#crashSender(origin)) {
@@ -224,7 +242,8 @@ export class Episodes {
       this.#deliverOldPackets(PURSUIT.revivedPacketsOvertakeWave, before);
       if (!runsToEnd && random.happens(ENDS_BEFORE_WAVE)) return;
       before = this.position.state;
-      for (const packet of this.#takeWave()) this.#deliver(packet);
+      const size = mayCrash && random.happens(PURSUIT.informsOneHost) ? 1 : MAX_WAVE_SIZE;
+      for (const packet of this.#takeWave().slice(0, size)) this.#deliver(packet);
     }
   }
 
@@ -234,7 +253,7 @@ export class Episodes {
     const waveSize = this.#nextWave.length;
     const packet = random.pick(this.#nextWave);
     const sender = this.position.delayed.find((each) => each.packet === packet)?.sender.place;
-    const hostIndex = random.pick([origin, sender ?? origin]);
+    const hostIndex = (random.happens(PURSUIT.crashesOrigin) ? undefined : sender) ?? origin;
     const move = this.#pickMove(hostIndex, RESTART);
     if (move === undefined) return false;
     this.#episodes++;
@@ -280,6 +299,8 @@ export class Episodes {
       (packet) => packet.destination === destination && packet.value.msg.type === value.msg.type,
     );
     for (const packet of new Set([first, ...siblings])) this.#deliver(packet);
+    if (before === undefined && this.#random.happens(PURSUIT.releasesBacklog))
+      this.#releaseBacklog(destination, this.position.delayed);
     return destination;
   }
 
@@ -349,7 +370,7 @@ export class Episodes {
   }
 
   #deliverLatePacket(hosts: readonly number[]): number | undefined {
-    const { state } = this.position;
+    const { state, delayed } = this.position;
     for (let attempt = 0; attempt < LATE_PACKET_ATTEMPTS; attempt++) {
       const packet = this.#pickLatePacket();
       if (packet === undefined) return undefined;
@@ -357,9 +378,15 @@ export class Episodes {
       const moves = this.#model.movesTowards(state, packet);
       if (!moves.some(({ before, after }) => before !== after || !packet.stays)) continue;
       this.#deliver(packet);
+      if (this.#random.happens(RELEASES_BACKLOG)) this.#releaseBacklog(packet.destination, delayed);
       return packet.destination;
     }
     return undefined;
+  }
+
+  #releaseBacklog(hostIndex: number, delayed: readonly DelayedPacket[]): void {
+    const backlog = delayed.filter(({ packet }) => packet.destination === hostIndex);
+    for (const { packet } of this.#random.shuffled(backlog)) this.#deliver(packet);
   }
 
   /** Prefers a packet that has not arrived yet, and else a recent one. */
@@ -464,15 +491,20 @@ function packetsBefore({ move: restart, previous }: Trail): readonly InternedPac
   return [...packets];
 }
 
-/** Removes the packet that a move has received or lost, and adds those that it has sent to hosts. */
+/** Removes the packet that a move has received or lost, and adds those that it has sent to hosts. A restart has neither. */
 function delayedAfter(
   before: readonly DelayedPacket[],
-  { packet: received, after: sender, sends }: DescribedMove,
+  { action, packet: received, after: sender, sends }: DescribedMove,
 ): readonly DelayedPacket[] {
+  if (action === RESTART) {
+    return before.map((each) =>
+      each.sender.place === sender.place ? { ...each, hasSenderRestarted: true } : each,
+    );
+  }
   if (received === undefined && sends.length === 0) return before;
   const delayed = before.filter(({ packet }) => packet !== received && !sends.includes(packet));
   for (const packet of sends) {
-    if (packet.destination !== OUTSIDE) delayed.push({ packet, sender });
+    if (packet.destination !== OUTSIDE) delayed.push({ packet, sender, hasSenderRestarted: false });
   }
   return delayed.length > MAX_DELAYED ? delayed.slice(-MAX_DELAYED) : delayed;
 }

@@ -13,26 +13,26 @@ type Changes = Partial<typeof INITIAL>;
 const hostAt = (place: number, changes: Changes = {}) =>
   ({ place, seen: { name: 'abc'[place], state: { ...INITIAL, ...changes } } }) as InternedHost;
 
-/** The first host has moved last. */
 function positionOf(states: readonly Changes[], view?: readonly number[], others = {}): Position {
   const hosts = states.map((changes, place) => hostAt(place, changes));
   const state = { hosts, memory: { value: { view } } };
-  return { state, trail: { move: { after: hosts[0] } }, delayed: [], ...others } as never;
+  return { state, delayed: [], ...others } as never;
 }
 
 /** Only packets to the second host have an effect. */
 function newHazards(): Hazards {
-  const start = positionOf([{}, {}, {}]);
-  const { hosts } = start.state;
+  const { hosts } = positionOf([{}, {}, {}]).state;
   const hazards = new Hazards(fieldsOf(hosts, new Random(1)), new Tags(hosts), {
     changesReceiver: (_, { destination }) => destination === 1,
   });
-  hazards.stalePackets(start);
+  const trail = { move: { after: hosts[0], sends: [{}] } };
+  hazards.stalePackets(positionOf([{}, {}, {}], undefined, { trail }));
   return hazards;
 }
 
 const sentIn = (term: number, type: string, destination = 1) => ({
   sender: hostAt(0, { term }),
+  hasSenderRestarted: true,
   packet: { destination, value: { msg: { type } } },
 });
 
@@ -42,7 +42,7 @@ const afterRestart = (now: Changes, packets: object) =>
 test('a packet is stale once its sender has recovered with less than it had', () => {
   const hazards = newHazards();
   const counts = [{ term: 2 }, { term: 1 }, { term: 1, role: 'recovering' }].map(
-    (now) => hazards.stalePackets(afterRestart(now, { delayed: [sentIn(2, 'vote')] })).length,
+    (now) => hazards.stalePackets(afterRestart(now, { delayed: [sentIn(2, 'vote')] })).alone.length,
   );
   expect(counts).toEqual([0, 1, 0]);
 });
@@ -55,9 +55,20 @@ test('stale packets differ by their type and effect, and not by their numbers', 
     { delayed: [sentIn(2, 'append')] },
     { delayed: [sentIn(2, 'vote', 2)] },
     { received: sentIn(2, 'vote') },
-  ].flatMap((packets) => hazards.stalePackets(afterRestart({}, packets)));
+  ].flatMap((packets) => hazards.stalePackets(afterRestart({}, packets)).alone);
   expect(withOtherTerm).toBe(first);
   expect(new Set([first, ...others]).size).toBe(4);
+});
+
+test('a stale packet that has an effect also counts with the phases of the other hosts', () => {
+  const hazards = newHazards();
+  const hashesOf = (role: string, destination: number) => {
+    const others = { lastRestart: {}, delayed: [sentIn(2, 'vote', destination)] };
+    return hazards.stalePackets(positionOf([{}, {}, { role }], undefined, others));
+  };
+  expect(hashesOf('leader', 1).alone).toEqual(hashesOf('follower', 1).alone);
+  expect(hashesOf('leader', 1).inContext).not.toEqual(hashesOf('follower', 1).inContext);
+  expect(hashesOf('leader', 2).inContext).toEqual([]);
 });
 
 test('a host lags if its log does not begin with the view', () => {

@@ -2,15 +2,16 @@
  * # Hazards: what often precedes a violation of safety
  *
  * A search has time to continue only some of its many thousand situations. A hazard describes one packet or one host, so
- * a model has only dozens, and each is continued often. There are two kinds:
+ * a model has few, and each is continued often. There are two kinds:
  *
- * - A packet is *stale* if its sender has regressed since sending it. The hosts of such a state look harmless.
+ * - A packet is *stale* if its sender has restarted, and has less than when it sent the packet. The hosts of such a
+ *   state look harmless.
  * - A host *lags* if its log lacks a part of the specification's view, or diverges from it.
  */
 import type { DescribedModel } from '../described/describedModel.ts';
 import type { InternedHost } from '../described/describedMoves.ts';
 import { mix } from '../described/fingerprinter.ts';
-import type { DelayedPacket, Position } from './episodes.ts';
+import type { Position } from './episodes.ts';
 import type { Field } from './projections.ts';
 import { hasPrefix, hasRegressed, haveDiverged, relationOf } from './relations.ts';
 import type { Tags } from './situations.ts';
@@ -24,6 +25,12 @@ interface HostSummary {
 
 type Receivers = Pick<DescribedModel, 'changesReceiver'>;
 
+interface StaleHashes {
+  readonly alone: number[];
+  /** Those that have an effect, combined with the phases of all hosts. They follow the others' progress meanwhile. */
+  readonly inContext: number[];
+}
+
 /** What a stale packet does to its receiver. */
 const EFFECTS = { none: 0, possible: 1, received: 2 };
 
@@ -35,7 +42,7 @@ export class Hazards {
   readonly #tags: Tags;
   readonly #receivers: Receivers;
   readonly #summaries = new WeakMap<InternedHost, HostSummary>();
-  /** The phases of behaviours without a restart. A host in any other phase is still recovering. */
+  /** The phases in which hosts send or receive before any restart. A host in another phase is still recovering. */
   readonly #ordinaryPhases = new Set<number>();
 
   constructor(fields: readonly Field[], tags: Tags, receivers: Receivers) {
@@ -46,32 +53,34 @@ export class Hazards {
   }
 
   /**
-   * Hashes each stale packet from or to the host that has just moved: its type, a field that has regressed, and its
-   * effect. A sender that is still recovering has lost everything, which tells nothing.
+   * Hashes each stale packet: its type, a field that has regressed at its sender, and its effect. A sender that is still
+   * recovering has lost everything, which tells nothing.
    */
-  stalePackets({ state, trail, delayed, received, lastRestart }: Position): readonly number[] {
-    const moved = trail?.move.after.place ?? 0;
-    const host = state.hosts[moved];
-    if (host && lastRestart === undefined) this.#ordinaryPhases.add(this.#summaryOf(host).phase);
-    const hashes: number[] = [];
-    const add = ({ packet, sender }: DelayedPacket, knownEffect?: number): void => {
-      const now = state.hosts[sender.place];
-      if (now === undefined || now === sender) return;
-      const { values, phase } = this.#summaryOf(now);
-      if (!this.#ordinaryPhases.has(phase)) return;
+  stalePackets({ state, trail, delayed, received, lastRestart }: Position): StaleHashes {
+    const hashes: StaleHashes = { alone: [], inContext: [] };
+    if (lastRestart === undefined) {
+      const move = trail?.move;
+      const host = move && (move.packet || move.sends.length > 0) && state.hosts[move.after.place];
+      if (host) this.#ordinaryPhases.add(this.#summaryOf(host).phase);
+      return hashes;
+    }
+    const hosts = state.hosts.map((host) => this.#summaryOf(host));
+    const context = hosts.reduce((sum, { phase }) => (sum + mix(phase)) | 0, 0);
+    for (const each of received ? [...delayed, received] : delayed) {
+      const { packet, sender, hasSenderRestarted } = each;
+      const now = hosts[sender.place];
+      if (!hasSenderRestarted || !now || !this.#ordinaryPhases.has(now.phase)) continue;
       const before = this.#summaryOf(sender).values;
-      let effect = knownEffect;
-      for (let field = 0; field < values.length; field++) {
-        if (!hasRegressed(before[field], values[field])) continue;
+      let effect = each === received ? EFFECTS.received : undefined;
+      for (let field = 0; field < before.length; field++) {
+        if (!hasRegressed(before[field], now.values[field])) continue;
         effect ??= this.#receivers.changesReceiver(state, packet) ? EFFECTS.possible : EFFECTS.none;
         const type = this.#tags.ofString(packet.value.msg.type);
-        hashes.push(mix(combine(combine(type, field), effect)));
+        const hash = mix(combine(combine(type, field), effect));
+        hashes.alone.push(hash);
+        if (effect !== EFFECTS.none) hashes.inContext.push(combine(hash, context));
       }
-    };
-    for (const each of delayed) {
-      if (each.sender.place === moved || each.packet.destination === moved) add(each);
     }
-    if (received !== undefined) add(received, EFFECTS.received);
     return hashes;
   }
 
