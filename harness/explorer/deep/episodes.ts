@@ -104,8 +104,8 @@ const RELEASES_BACKLOG = 0.4;
 
 /** The probabilities in a continuation that pursues restarts. */
 const PURSUIT = {
-  /** Before a crash, only one packet of a wave arrives. So no other host knows what its receiver forgets. */
-  informsOneHost: 0.6,
+  /** Before a crash, only one packet of a wave arrives, so that no other host knows what its receiver forgets. */
+  informsOneHost: 0.35,
   crashesBeforeWave: 0.55,
   /** The wave stays delayed while the host recovers. Otherwise it arrives, and the host misses the rest of the episode. */
   holdsWave: 0.8,
