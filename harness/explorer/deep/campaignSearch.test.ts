@@ -9,6 +9,7 @@ import { addDeepTally, emptyDeepTally, formatDeepTally } from '../../campaign/ph
 import { requestFor } from '../../campaign/phases/request.ts';
 import { replayFailures } from '../../campaign/phases/savedFailures.ts';
 import { verdictOf } from '../../campaign/verdict.ts';
+import reusedBallot from '../../dev/bench/deep/reusedBallot.ts';
 import { testFolder } from '../../dev/testing/testFolder.ts';
 import lease from '../../examples/lease.ts';
 import mutex from '../../examples/mutex.ts';
@@ -133,6 +134,13 @@ test('a search does not depend on those before it', () => {
   expect(first.tally.steps).toBeGreaterThan(1_000);
   search(mutex, {}, 1);
   expect(search(mutex)).toEqual(first);
+});
+
+test('later searches are longer only in a large model', () => {
+  const growthOf = (system: System) =>
+    search(system, {}, 2).tally.steps / search(system, {}, 0).tally.steps;
+  expect(growthOf(mutex)).toBe(1);
+  expect(growthOf(reusedBallot)).toBeGreaterThan(3);
 });
 
 test('time passes', () => {

@@ -41,13 +41,13 @@ interface SearchedSystem {
 }
 
 /** Limits for `maxWork`. A search then takes about as long as one or two batches of random behaviours. */
-const WORK_PER_RANDOM_STEP = 1.5;
+const WORK_PER_RANDOM_STEP = 1.7;
 const MIN_WORK = 25_000;
 const MAX_WORK = 75_000;
 
-/** A default `check()` has only the first searches. The later ones are longer by a factor. */
+/** A default `check()` has only the first searches. The later ones go on to a higher limit in a large model. */
 const SHORT_SEARCHES = 2;
-const LONG_SEARCH_FACTOR = 1.5;
+const LONG_SEARCH_WORK = 115_000;
 
 /** The steps for liveness checks, for each random step and each unit of the search's work. */
 const HEALING_SHARE = 0.035;
@@ -130,7 +130,8 @@ class CampaignSearch {
     const work = Math.min(MAX_WORK, Math.max(MIN_WORK, WORK_PER_RANDOM_STEP * randomSteps));
     const search = new DeepSearch(model, {
       seed,
-      maxWork: index < SHORT_SEARCHES ? work : LONG_SEARCH_FACTOR * work,
+      maxWork: work,
+      maxWorkIfLarge: index < SHORT_SEARCHES ? work : LONG_SEARCH_WORK,
       clockOf: timesOf && (({ value }) => timesOf(value).clock),
       signal,
     });

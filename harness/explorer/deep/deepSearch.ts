@@ -25,6 +25,8 @@ export interface DeepSearchOptions {
   readonly seed: number;
   /** The limit of steps, handler runs and packet checks together. It bounds both time and memory. */
   readonly maxWork: number;
+  /** The limit instead, once the search has more than a few situations. */
+  readonly maxWorkIfLarge: number;
   /** Reads a host's clock, if the model has time. */
   readonly clockOf?: ((host: InternedHost) => number) | undefined;
   /** Polled before each continuation, which also serves as a heartbeat. */
@@ -131,10 +133,11 @@ export class DeepSearch {
   run(): Verdict {
     const model = this.#model;
     const episodes = this.#episodes;
-    const { maxWork, signal } = this.#options;
+    const { maxWork, maxWorkIfLarge, signal } = this.#options;
     const mayPursue = model.spontaneousActions.includes(RESTART);
+    const limit = () => (this.#situationCount < FEW_SITUATIONS ? maxWork : maxWorkIfLarge);
     let fruitless = 0;
-    while (this.work < maxWork && fruitless < MAX_FRUITLESS_CONTINUATIONS) {
+    while (this.work < limit() && fruitless < MAX_FRUITLESS_CONTINUATIONS) {
       if (signal?.aborted) break;
       const foundBefore = this.#situationCount + model.createdMoves;
       const pursuesRestarts = mayPursue && this.#random.happens(PURSUES_RESTARTS);
