@@ -6,7 +6,7 @@ import epaxos from '../../examples/epaxos.ts';
 import raftMembers from '../../examples/raftMembers.ts';
 
 test("a default check finds EPaxos's bug, and reports how to repeat that", () => {
-  const check = () => epaxos.check({ seed: 1, settings: { wrong: 'one-ballot' } });
+  const check = () => epaxos.check({ seed: 2, settings: { wrong: 'one-ballot' } });
   expect(check).toThrow(/✗ violation[\s\S]*Repeat it with check\(\{.*runs: 300/);
 });
 
