@@ -4,7 +4,7 @@
 
 FROM node:26-bookworm-slim AS build
 WORKDIR /build
-COPY package.json package-lock.json tsconfig.json knip.json README.md LICENSE ./
+COPY package.json package-lock.json tsconfig.json README.md LICENSE ./
 COPY spec spec
 COPY protocol protocol
 COPY impl impl
