@@ -120,13 +120,13 @@ test.for([
   expect(log.undo()).toMatchObject({ text: 'a', replayed: { length } });
 });
 
-test("a class's snapshot is read only for an undo, and is released when it is replaced", () => {
+test("a class's large snapshot is read only for an undo, and is released when it is replaced", () => {
   const events = [];
   const app = new Text();
   app.snapshot = function* () {
     const { text } = this;
     try {
-      yield new Uint8Array(0);
+      yield Buffer.alloc(2 ** 20, ' ');
       events.push(`read "${text}"`);
       yield Buffer.from(text);
     } finally {
@@ -137,7 +137,7 @@ test("a class's snapshot is read only for an undo, and is released when it is re
   write(log, app, 'a', 1000);
   write(log, app, 'b');
   expect(events).toEqual(['released ""']);
-  expect(log.undo().text).toBe('ab');
+  expect(log.undo().text.trim()).toBe('ab');
   expect(events).toContain('read "a"');
 });
 
@@ -168,15 +168,30 @@ test('without any base, an undo fails with the error of the snapshot, until anot
   expect(log.undo().text).toBe('ab');
 });
 
+function inThirds() {
+  const state = this.serialize();
+  const third = Math.ceil(state.length / 3);
+  return [0, 1, 2].map((index) => state.subarray(index * third, (index + 1) * third)).values();
+}
+
 test.for([
   ['A small state is loaded on trial, but seldom', 10, 1, 7],
+  ['So is one in chunks', 10, 1, 7, inThirds],
   ['A large state is not', 2 ** 20, 0, Number.POSITIVE_INFINITY],
-])('%s', ([, bytes, loads, loadMs]) => {
-  const deserialize = vi.fn(() => vi.advanceTimersByTime(7));
+  ['Nor is one in chunks', 2 ** 21, 0, Number.POSITIVE_INFINITY, inThirds],
+])('%s', ([, bytes, loads, loadMs, snapshot]) => {
+  const deserialize = vi.fn((state) => vi.advanceTimersByTime(7) && Text.deserialize(state));
   const log = new UndoLog({ deserialize });
-  const app = new Text('x'.repeat(bytes));
+  const app = Object.assign(new Text('x'.repeat(bytes)), { snapshot });
   for (let count = 0; count < 10; count++) write(log, app, 'x', 100);
   expect([deserialize.mock.calls.length, log.loadMs]).toEqual([loads, loadMs]);
+});
+
+test('an undo loads the chunks that a trial has read, and the rest', () => {
+  const log = new UndoLog(Text);
+  const app = Object.assign(new Text('abc'.repeat(2 ** 20)), { snapshot: inThirds });
+  write(log, app, 'd');
+  expect(log.undo().text === app.text).toBe(true);
 });
 
 test('the base is a copy, also if serialize returns the memory of the service', () => {

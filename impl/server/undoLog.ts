@@ -61,7 +61,7 @@ const checksumOf = (reply: Uint8Array): number => replyChecksum(reply) >>> 0;
 export class UndoLog {
   /** The size of the base, when it was last read. */
   stateBytes = 0;
-  /** About how long it takes to load the base. A state that is read in chunks counts as large until it has been loaded. */
+  /** About how long it takes to load the base. A large state that is read in chunks has no estimate until it is loaded. */
   loadMs = Number.POSITIVE_INFINITY;
   readonly #service: ServiceClass;
   #nextTrialAt = 0;
@@ -102,9 +102,7 @@ export class UndoLog {
   serialize(app: Service): Uint8Array {
     const startedAt = performance.now();
     const state = app.serialize();
-    this.#setBase([state].values(), startedAt);
-    this.#readBase();
-    this.#estimateLoad();
+    this.#setWholeBase([state], startedAt);
     return state;
   }
 
@@ -149,11 +147,38 @@ export class UndoLog {
     const startedAt = performance.now();
     try {
       if (app.snapshot === undefined) this.serialize(app);
-      else this.#setBase(snapshotOf(app), startedAt);
+      else this.#renewInChunks(snapshotOf(app), startedAt);
     } catch (error) {
       this.#onAttempt(startedAt);
       this.#problem &&= messageOf(error);
     }
+  }
+
+  /** If a trial is due, reads enough chunks to learn whether the state is small. */
+  #renewInChunks(chunks: Iterator<Uint8Array>, startedAt: number): void {
+    const head: Uint8Array[] = [];
+    const isTrialDue = startedAt >= this.#nextTrialAt && this.stateBytes < MAX_TRIAL_BYTES;
+    let bytes = 0;
+    while (isTrialDue && bytes < MAX_TRIAL_BYTES) {
+      const { done, value } = chunks.next();
+      if (done) {
+        this.#setWholeBase(head, startedAt);
+        return;
+      }
+      head.push(copyOf(value));
+      bytes += value.length;
+    }
+    this.#setBase(chunks, startedAt);
+    this.#chunks = head;
+    if (!isTrialDue) return;
+    this.stateBytes = bytes;
+    this.loadMs = Number.POSITIVE_INFINITY;
+  }
+
+  #setWholeBase(chunks: readonly Uint8Array[], startedAt: number): void {
+    this.#setBase(chunks.values(), startedAt);
+    this.#readBase();
+    this.#estimateLoad();
   }
 
   #setBase(chunks: Iterator<Uint8Array>, startedAt: number): void {
@@ -175,7 +200,7 @@ export class UndoLog {
     const unread = this.#unread;
     if (unread === undefined) return;
     this.#unread = undefined;
-    this.#chunks = Array.from({ [Symbol.iterator]: () => unread }, copyOf);
+    this.#chunks = this.#chunks.concat(Array.from({ [Symbol.iterator]: () => unread }, copyOf));
     this.stateBytes = this.#chunks.reduce((sum, { length }) => sum + length, 0);
   }
 }

@@ -106,7 +106,8 @@ const BURSTS = {
     for (let count = 0; count < 200; count++) server.finish(server.send('01', 'ok'));
     return server.send('01', 'fail', 100);
   },
-  'a client that has pipelined some time ago'(server) {
+  'a client that has failed before, and pipelined some time ago'(server) {
+    server.finish(server.send('01', 'fail'));
     server.finish(server.send('01', 'ok', 500));
     vi.advanceTimersByTime(2000);
     return server.send('01', 'fail', 100);
@@ -177,14 +178,18 @@ test.for([
   const turnsOfBurst = () => {
     const before = server.turns;
     server.finish(server.send('01', 'ok', 100));
+    vi.advanceTimersByTime(60_000);
     return server.turns - before;
   };
   expect([turnsOfBurst(), turnsOfBurst()]).toEqual(turns);
 });
 
-test('many new clients that succeed are admitted in a few turns', () => {
+test('many new clients that succeed are admitted in a few turns, and later in two', () => {
   const server = pacedServer();
-  expect(server.finish(names(300).flatMap((name) => server.send(name, 'ok')))).toBeLessThan(10);
+  const burst = () => server.finish(names(300).flatMap((name) => server.send(name, 'ok')));
+  expect(burst()).toBeLessThan(10);
+  vi.advanceTimersByTime(60_000);
+  expect(burst()).toBeLessThan(2);
 });
 
 test.for([

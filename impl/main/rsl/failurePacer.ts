@@ -5,8 +5,9 @@
  * that is in the log must be executed, so this class makes writes wait in the transport:
  *
  * - **Windows** limit the pending writes of each client, and the clients that have any, because all of them may throw. A
- *   window admits as many as have recently succeeded together. It grows with each round of successes while others wait
- *   for it, and a failure resets it. Writes that could all be undone in a moment need no window.
+ *   window admits as many as have succeeded together. It grows with each round of successes while others wait
+ *   for it, and a failure resets it. Writes that could all be undone in a moment need no window. Until the first failure,
+ *   windows never shrink, so a class that does not throw waits for them only once.
  * - **Pauses** follow undos while other clients call. They hold back the clients that have just failed, and new ones. A
  *   client whose writes often fail is a *suspect*, and waits longer while the others are busy.
  */
@@ -24,7 +25,7 @@ const MAX_STALL_MS = 50;
 /** A client's window that writes wait for grows to this multiple of the writes that have succeeded together. */
 const GROWTH = 4;
 
-/** Successes widen a window for one or two of these periods. */
+/** After the first failure, successes widen a window only for one or two of these periods. */
 const WINDOW_PERIOD_MS = 1000;
 
 /** The key of the window that counts clients. */
@@ -65,9 +66,12 @@ class Windows {
   #current = new Map<EndPoint, number>();
   #previous = new Map<EndPoint, number>();
   #period = 0;
+  #hasFailed = false;
 
   advance(now: number): void {
-    const period = Math.floor(now / WINDOW_PERIOD_MS);
+    const period = this.#hasFailed
+      ? Math.floor(now / WINDOW_PERIOD_MS)
+      : this.#period + Number(this.#current.size > MAX_CLIENTS);
     if (period === this.#period) return;
     this.#previous = period === this.#period + 1 ? this.#current : new Map();
     this.#current = new Map();
@@ -83,6 +87,7 @@ class Windows {
   }
 
   reset(client: EndPoint): void {
+    this.#hasFailed = true;
     this.#current.delete(client);
     this.#previous.delete(client);
   }

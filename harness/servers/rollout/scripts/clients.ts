@@ -145,7 +145,8 @@ export class Clients {
       (await depositFor(durationMs)).filter(Number.isFinite).length;
     const fail = () => this.#call(failing, { op: 'fail', id: ++this.#lastId });
     const alone = await countDeposits(THROWING.measuredMs);
-    // The servers learn meanwhile how long a load takes, and forget how many writes have succeeded together.
+    // After a failure, the servers know how long a load takes, and forget how many writes have succeeded together.
+    await fail();
     const usualMs = Math.max(...(await depositFor(THROWING.warmUpMs)));
     const burst = Array.from({ length: BURST.calls }, fail);
     const waitedMs = Math.max(...(await depositFor(BURST.measuredMs)));
