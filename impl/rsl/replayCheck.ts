@@ -89,8 +89,8 @@ function loadOrInvalidate(service: ServiceClass, load: () => Service): Service {
   }
 }
 
-const haveSameResult = (a: Iterator<unknown, number>, b: Iterator<unknown, number>): boolean =>
-  runToCompletion(a) === runToCompletion(b);
+const checksumOf = (chunks: Iterator<Uint8Array>): number =>
+  runToCompletion(chunksChecksum(chunks));
 
 export class ReplayCheck {
   readonly #replica: ReplayContext;
@@ -349,12 +349,12 @@ export class ReplayCheck {
 
   #loadUnlessEqual(state: readonly Uint8Array[], replayed: Service): Service {
     if (replayed instanceof InvalidState) return this.#load(state);
-    if (haveSameResult(chunksChecksum(state.values()), chunksChecksum(snapshotOf(replayed))))
-      return replayed;
-    // The state may be the same in a new format.
+    if (checksumOf(state.values()) === checksumOf(snapshotOf(replayed))) return replayed;
+    // The state may be the same in a new format. Loading it may unload the replayed one.
+    const checksum = runToCompletion(stateChecksum(replayed));
     const saved = this.#load(state);
     if (saved instanceof InvalidState) return saved;
-    return haveSameResult(stateChecksum(saved), stateChecksum(replayed)) ? replayed : saved;
+    return runToCompletion(stateChecksum(saved)) === checksum ? replayed : saved;
   }
 
   *#warnings(): Generator<string> {

@@ -193,7 +193,7 @@ export const isSupply = (bytes: Uint8Array): boolean =>
 /** Deserialises a snapshot before its message is received. Works in steps, so that the replica keeps running. */
 export function* prepareState(r: StateTransferContext, bytes: Uint8Array): Generator<unknown> {
   const msg = parse(bytes, r.constants.parameters.compatible);
-  if (msg?.type !== 'appStateSupply') return;
+  if (msg?.type !== 'appStateSupply' || msg.operation <= r.executor.operationsComplete) return;
   try {
     r.preparedStates.set(bytes, yield* deserializeInSteps(r.service, msg.app));
   } catch {

@@ -126,18 +126,18 @@ test("a class's large snapshot is read only for an undo, and is released when it
   app.snapshot = function* () {
     const { text } = this;
     try {
-      yield Buffer.alloc(2 ** 20, ' ');
+      yield new Uint8Array(2 ** 20);
       events.push(`read "${text}"`);
       yield Buffer.from(text);
     } finally {
       events.push(`released "${text}"`);
     }
   };
-  const log = new UndoLog(Text);
+  const log = new UndoLog({ deserialize: (state) => Text.deserialize(state.subarray(2 ** 20)) });
   write(log, app, 'a', 1000);
   write(log, app, 'b');
   expect(events).toEqual(['released ""']);
-  expect(log.undo().text.trim()).toBe('ab');
+  expect(log.undo().text).toBe('ab');
   expect(events).toContain('read "a"');
 });
 

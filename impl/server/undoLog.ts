@@ -58,6 +58,9 @@ class WriteLog {
 
 const checksumOf = (reply: Uint8Array): number => replyChecksum(reply) >>> 0;
 
+const readAll = (chunks: Iterator<Uint8Array>): readonly Uint8Array[] =>
+  Array.from({ [Symbol.iterator]: () => chunks }, copyOf);
+
 export class UndoLog {
   /** The size of the base, when it was last read. */
   stateBytes = 0;
@@ -104,6 +107,17 @@ export class UndoLog {
     const state = app.serialize();
     this.#setWholeBase([state], startedAt);
     return state;
+  }
+
+  /** Makes the whole current state the base, which then needs nothing of `app`. Returns false if that fails. */
+  capture(app: Service): boolean {
+    try {
+      const startedAt = performance.now();
+      this.#setBase(readAll(snapshotOf(app)).values(), startedAt);
+      return true;
+    } catch {
+      return false;
+    }
   }
 
   /** Returns the service as it was before the write that has thrown. Throws an {@link UndoError} if it cannot. */
@@ -200,7 +214,7 @@ export class UndoLog {
     const unread = this.#unread;
     if (unread === undefined) return;
     this.#unread = undefined;
-    this.#chunks = this.#chunks.concat(Array.from({ [Symbol.iterator]: () => unread }, copyOf));
+    this.#chunks = this.#chunks.concat(readAll(unread));
     this.stateBytes = this.#chunks.reduce((sum, { length }) => sum + length, 0);
   }
 }

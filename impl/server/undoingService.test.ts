@@ -11,7 +11,13 @@ import { NOT_UNDONE, SWITCH_BYTES, splitSnapshot, withUndo } from './undoingServ
 afterEach(() => {
   vi.restoreAllMocks();
   vi.useRealTimers();
+  vi.unstubAllEnvs();
 });
+
+setFlagsFromString('--expose-gc');
+const collectGarbage = runInNewContext('gc');
+
+const crowdHeap = () => vi.stubEnv('NODE_OPTIONS', '--max-old-space-size=1');
 
 /** Appends each request to a private list, and throws afterwards on `!`. `?` only reads, and `?!` throws too. */
 class List {
@@ -79,6 +85,7 @@ const RESTARTS = {
   transfer: (service, app) =>
     runToCompletion(deserializeInSteps(service, Buffer.concat(chunksOf(app)))),
   disk: (service, app) => restoreFrom(service, chunksOf(app)),
+  ignoredTransfer: (service, app) => service.deserialize(Buffer.from('["other"]')) && app,
   compare: (_, app) => runToCompletion(app.checksumInSteps()) >= 0 && app,
 };
 
@@ -89,6 +96,7 @@ test.prop([
   fc.array(fc.constantFrom(...REQUESTS, ...Object.keys(RESTARTS)), { maxLength: 30, size: 'max' }),
   fc.constantFrom(0, 3),
 ])('a failed write keeps its changes until the switch, and none after it', (list, events, ms) => {
+  crowdHeap();
   // Slow requests renew the base.
   let now = 0;
   vi.spyOn(performance, 'now').mockImplementation(() => (now += ms));
@@ -130,8 +138,6 @@ test('writes are kept only up to a limit, and a failed read loads nothing', () =
 });
 
 test('neither the error nor an open snapshot or checksum keeps the instance alive during an undo', async () => {
-  setFlagsFromString('--expose-gc');
-  const collectGarbage = runInNewContext('gc');
   const { deserialize, initialize } = listWith({
     *snapshot() {
       const state = this.serialize();
@@ -166,6 +172,48 @@ test('neither the error nor an open snapshot or checksum keeps the instance aliv
   expect([send(app, ''), isAlive]).toEqual(['failed', false]);
   const rest = Buffer.concat(Iterator.from(chunks).drop(1).toArray());
   expect([`${rest}`, runToCompletion(checksum)]).toEqual(['["a"]', 42]);
+});
+
+test.each(['serialize', 'transfer', 'disk'])(
+  'in a crowded heap, the instance is freed before another state is loaded (%s)',
+  async (way) => {
+    crowdHeap();
+    let isAlive = true;
+    const list = listWith({
+      minCachedReplies: 7,
+      *snapshot() {
+        yield this.serialize();
+      },
+    });
+    const service = withUndo({
+      ...list,
+      deserialize(state) {
+        collectGarbage();
+        isAlive = previous.deref() !== undefined;
+        return list.deserialize(state);
+      },
+    });
+    const app = service.initialize();
+    const previous = new WeakRef(app.userInstance);
+    for (const request of [UNDO_SWITCH, 'a']) send(app, request);
+    await setImmediate();
+    isAlive = true;
+    RESTARTS[way](service, app);
+    expect([isAlive, app.minCachedReplies, send(app, 'b')]).toEqual([false, 7, '["a","b"]']);
+  },
+);
+
+test('an instance stays in a heap with room, and if it cannot be serialised', () => {
+  const service = withUndo(List);
+  const state = Buffer.concat([SWITCH_BYTES, Buffer.from('[]')]);
+  const app = service.deserialize(state);
+  const instance = app.userInstance;
+  service.deserialize(state);
+  expect(app.userInstance).toBe(instance);
+  crowdHeap();
+  instance.serialize = () => JSON.parse('{');
+  service.deserialize(state);
+  expect(app.userInstance).toBe(instance);
 });
 
 test('a stack overflow is undone, also after a write that has only just fitted', () => {

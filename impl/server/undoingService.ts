@@ -6,14 +6,19 @@
  * Release 0.7.0 kept the changes of such a write, and clients have seen them, so its logs must replay without undo. The
  * undo therefore begins at the *switch*, a request that servers put into the log; see `undoSwitch.ts`. Later snapshots
  * begin with the bytes of that request, which shows that the undo is on.
+ *
+ * The heap need not hold two instances. In a crowded one, a service *unloads* its instance into the undo log before
+ * another state is loaded, such as a peer's. It is restored only if that state does not replace it after all.
  */
 import assert from 'node:assert';
+import { getHeapStatistics } from 'node:v8';
 import { UNDO_SWITCH } from '../../spec/apps/undoSwitch.ts';
 import { chunksChecksum } from '../apps/checksum.ts';
 import type { Service, ServiceClass } from '../apps/service.ts';
 import { deserializeInSteps, restoreFrom, snapshotOf } from '../apps/snapshots.ts';
 import { isReadOnly } from '../rsl/reads.ts';
 import { detached, isFatal, replyOf, withStackReserve } from '../rsl/serviceFailure.ts';
+import { memoryOfProcess } from './stateBudget.ts';
 import { StateReaders } from './stateReaders.ts';
 import { copyOf, UndoLog } from './undoLog.ts';
 
@@ -29,8 +34,13 @@ const STATE_BYTES_PER_OPERATION = 4000;
 /** An undo repeats a write a few calls deeper, and must not overflow the stack with one that has just fitted. */
 const withRedoReserve = withStackReserve(1024);
 
-/** Takes the place of the instance during an undo, so that the heap need not hold both. */
-const NO_INSTANCE: Service = { serialize: () => assert.fail(), handleRequest: () => assert.fail() };
+/** A heap is crowded beyond this share. The state that is loaded next may be twice as large. */
+const CROWDED_SHARE = 1 / 3;
+
+/** The service whose instance was used last. */
+interface Heap {
+  user?: UndoingService;
+}
 
 const beginsWithSwitch = (bytes: Uint8Array): boolean =>
   SWITCH_BYTES.every((byte, index) => bytes[index] === byte);
@@ -39,20 +49,43 @@ const isSwitch = (bytes: Uint8Array): boolean =>
   bytes.length === SWITCH_BYTES.length && beginsWithSwitch(bytes);
 
 export class UndoingService implements Service {
-  /** The instance of the user's class. An undo replaces it with a restored one. */
-  userInstance: Service;
   /** How long the latest request's undo took; {@link NOT_UNDONE} after a successful write, else `undefined`. */
   undoMs: number | undefined;
   readonly #service: ServiceClass;
+  readonly #heap: Heap;
+  /** Absent while it is unloaded. */
+  #instance: Service | undefined;
+  /** That of the instance when it was unloaded. */
+  #minCachedReplies = 0;
   /** The snapshot and the later writes from which an undo restores the state. Absent before the switch. */
   #log: UndoLog | undefined;
   readonly #readers = new StateReaders();
   #undoOperations = 0;
 
-  constructor(service: ServiceClass, app: Service, isSwitched: boolean) {
+  constructor(service: ServiceClass, app: Service, isSwitched: boolean, heap: Heap) {
     this.#service = service;
-    this.userInstance = app;
+    this.#instance = app;
     this.#log = isSwitched ? new UndoLog(service) : undefined;
+    this.#heap = heap;
+    heap.user = this;
+  }
+
+  /** The instance of the user's class. An undo replaces it with a restored one. */
+  get userInstance(): Service {
+    this.#heap.user = this;
+    this.#instance ??= this.#log?.undo() ?? assert.fail();
+    return this.#instance;
+  }
+
+  /** Frees the heap of the instance, unless it cannot be serialised. */
+  unload(): void {
+    if (this.#instance && this.#log?.capture(this.#instance)) this.#dropInstance();
+  }
+
+  #dropInstance(): void {
+    this.#readers.finishAll();
+    this.#minCachedReplies = this.minCachedReplies;
+    this.#instance = undefined;
   }
 
   get isSwitched(): boolean {
@@ -95,9 +128,8 @@ export class UndoingService implements Service {
 
   #undo(log: UndoLog): void {
     const startedAt = performance.now();
-    this.#readers.finishAll();
-    this.userInstance = NO_INSTANCE;
-    this.userInstance = log.undo();
+    this.#dropInstance();
+    this.#instance = log.undo();
     this.undoMs = performance.now() - startedAt;
     this.#undoOperations += Math.floor(log.stateBytes / STATE_BYTES_PER_OPERATION);
   }
@@ -122,27 +154,28 @@ export class UndoingService implements Service {
   }
 
   reads(request: Uint8Array): boolean {
-    return !isSwitch(request) && isReadOnly(this.userInstance, request);
+    const app = this.#instance;
+    return app !== undefined && !isSwitch(request) && isReadOnly(app, request);
   }
 
   estimateReply(request: Uint8Array): number {
-    return this.userInstance.estimateReply?.(request) ?? 0;
+    return this.#instance?.estimateReply?.(request) ?? 0;
   }
 
   get usedBytes(): number {
-    return this.userInstance.usedBytes ?? Number.NaN;
+    return this.#instance?.usedBytes ?? Number.NaN;
   }
 
   get requestsRefused(): number {
-    return this.userInstance.requestsRefused ?? 0;
+    return this.#instance?.requestsRefused ?? 0;
   }
 
   get operationsExecuted(): number {
-    return (this.userInstance.operationsExecuted ?? 0) + this.#undoOperations;
+    return (this.#instance?.operationsExecuted ?? 0) + this.#undoOperations;
   }
 
   get minCachedReplies(): number {
-    return this.userInstance.minCachedReplies ?? 0;
+    return this.#instance?.minCachedReplies ?? this.#minCachedReplies;
   }
 }
 
@@ -169,19 +202,29 @@ export function splitSnapshot(chunks: Iterator<Uint8Array>) {
 export function withUndo(service: ServiceClass): ServiceClass<UndoingService> {
   const userState = (state: Uint8Array): Uint8Array =>
     beginsWithSwitch(state) ? state.subarray(SWITCH_BYTES.length) : state;
+  const heap: Heap = {};
+  const makeRoom = (): void => {
+    const isCrowded = getHeapStatistics().used_heap_size > CROWDED_SHARE * memoryOfProcess().heap;
+    if (isCrowded) heap.user?.unload();
+  };
   return {
     serviceName: service.serviceName,
-    initialize: () => new UndoingService(service, service.initialize(), false),
-    deserialize: (state) =>
-      new UndoingService(service, service.deserialize(userState(state)), beginsWithSwitch(state)),
+    initialize: () => new UndoingService(service, service.initialize(), false, heap),
+    deserialize(state) {
+      makeRoom();
+      const app = service.deserialize(userState(state));
+      return new UndoingService(service, app, beginsWithSwitch(state), heap);
+    },
     *deserializeInSteps(state) {
+      makeRoom();
       const app = yield* deserializeInSteps(service, userState(state));
-      return new UndoingService(service, app, beginsWithSwitch(state));
+      return new UndoingService(service, app, beginsWithSwitch(state), heap);
     },
     restore(chunks) {
+      makeRoom();
       const { isSwitched, own } = splitSnapshot(chunks[Symbol.iterator]());
       const app = restoreFrom(service, { [Symbol.iterator]: () => own });
-      return new UndoingService(service, app, isSwitched);
+      return new UndoingService(service, app, isSwitched, heap);
     },
   };
 }
