@@ -46,11 +46,14 @@ async function expectExpiry(count: number, rounds: readonly (readonly number[])[
     while (Date.now() <= deadline) await sleep(deadline - Date.now());
     const replies = Promise.all([
       writer.ask({ type: 'persist', key: KEYS.toSorted().at(-1) }, UNTIL_ANSWERED),
-      reader.ask({ type: 'status' }, UNTIL_ANSWERED),
+      reader.ask({ type: 'get', key: KEYS.toSorted().at(-2) }, UNTIL_ANSWERED),
     ]);
     if (killed.length < count) await replies;
     for (const index of killed) servers[index] = service.start(index + 1, optionsOf(index + 1));
-    expect(await replies, `killed ${killed}`).toMatchObject([{ type: 'notDeleted' }, { keys: 0 }]);
+    expect(await replies, `killed ${killed}`).toMatchObject([
+      { type: 'notDeleted' },
+      { type: 'notFound' },
+    ]);
   }
 }
 

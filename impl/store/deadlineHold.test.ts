@@ -8,7 +8,7 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 const NEXT = 5;
-const newMessage = () => requestMessage(encodeRequest({ type: 'get', key: 'k' }));
+const newMessage = (request = { type: 'get', key: 'k' }) => requestMessage(encodeRequest(request));
 
 function server({ leads = true, hasCaughtUp = true, isConnected = true } = {}) {
   const time = new StoreTime();
@@ -44,29 +44,66 @@ function server({ leads = true, hasCaughtUp = true, isConnected = true } = {}) {
   return { time, replica, requests, readiness, hold, receive, executeNoOps };
 }
 
-test.for([true, false])('a request waits for all overdue keys; at a leader: %s', (leads) => {
+const transactionOf = (parts) => ({
+  type: 'transaction',
+  conditions: [],
+  operations: [],
+  otherwise: [],
+  ...parts,
+});
+
+test.for([true, false])('a request waits for its own overdue keys; at a leader: %s', (leads) => {
   const { time, hold, receive } = server({ leads });
-  for (const key of 'ab') time.deadlines.set(key, Date.now());
-  expect(receive()()).toBe(true);
+  for (const key of 'abcd') time.deadlines.set(key, Date.now());
+  const transaction = transactionOf({
+    conditions: [{ type: 'exists', key: 'a' }],
+    otherwise: [{ type: 'get', key: 'b' }],
+  });
+  const watched = [{ type: 'unchanged', key: 'c', since: 0 }];
+  const batch = { type: 'batch', watched, requests: [transaction] };
+  expect(receive('client', newMessage(batch))()).toBe(true);
   vi.advanceTimersByTime(100);
-  const isReceived = receive();
-  expect([isReceived(), hold.isWaitingForTick, receive('self')()]).toEqual([false, true, true]);
-  time.deadlines.set('a', undefined);
+  expect([receive('other')(), receive('self', newMessage(batch))()]).toEqual([true, true]);
+  for (const key of 'abc') {
+    for (const other of 'abc')
+      time.deadlines.set(other, other === key ? Date.now() - 1 : undefined);
+    vi.advanceTimersByTime(100);
+    const isReceived = receive('client', newMessage(batch));
+    expect([isReceived(), hold.isWaitingForTick]).toEqual([false, true]);
+    time.deadlines.set(key, undefined);
+    expect([isReceived(), hold.isWaitingForTick]).toEqual([true, false]);
+  }
+});
+
+test.for([true, false])('a server has awaited keys expired first; as a leader: %s', (leads) => {
+  const { time, hold, requests, receive } = server({ leads });
+  for (const key of 'ak') time.deadlines.set(key, Date.now() - 1);
+  time.wall = Date.now();
+  expect(receive()()).toBe(false);
+  if (leads) hold.expireAwaitedKeys();
+  expect(requests.send.mock.calls).toEqual([[{ type: 'expireOverdue', keys: ['k'] }]]);
+});
+
+test('a count waits for one tick, however many keys are overdue', () => {
+  const { time, receive } = server();
+  time.deadlines.set('k', Date.now() - 1);
+  const isReceived = receive('client', newMessage({ type: 'status' }));
   expect(isReceived()).toBe(false);
-  time.deadlines.set('b', undefined);
-  expect([isReceived(), hold.isWaitingForTick]).toEqual([true, false]);
+  time.wall = Date.now();
+  expect(isReceived()).toBe(true);
 });
 
 test('deadlines that pass after the arrival of a pipeline do not delay it', () => {
   const { time, hold, receive } = server();
   time.deadlines.set('early', Date.now() - 1);
   time.deadlines.set('late', Date.now() + 1);
-  const messages = [newMessage(), newMessage()];
+  const operations = ['early', 'late'].map((key) => ({ type: 'get', key }));
+  const [later, ...messages] = [1, 2, 3].map(() => newMessage(transactionOf({ operations })));
   hold.noteArrival(messages);
   const isReceived = receive('client', messages[0]);
   vi.advanceTimersByTime(10);
   time.deadlines.set('early', undefined);
-  expect([isReceived(), receive('client', messages[1])(), receive()()]).toEqual([
+  expect([isReceived(), receive('client', messages[1])(), receive('client', later)()]).toEqual([
     true,
     true,
     false,
@@ -83,7 +120,7 @@ test('a request passes once the wall clock is set back before the deadline', () 
 
 function votesFor(deadline, operation = NEXT) {
   const otherwise = [{ type: 'expireAt', key: 'k', ttl: 1, deadline }];
-  const transaction = { type: 'transaction', conditions: [], operations: [], otherwise };
+  const transaction = transactionOf({ otherwise });
   const part = encodeRequest({ type: 'batch', watched: [], requests: [transaction] });
   const each = { type: 'each', readOnly: false, maxReplyBytes: 0, requests: [part] };
   const requests = [Buffer.of(), encodeRequest({ type: 'as', user: 'ann', request: each })];

@@ -1,9 +1,9 @@
 /**
- * # Requests wait while a key is past its deadline
+ * # Requests wait while their keys are past their deadlines
  *
- * A key with a deadline expires only at a `wallTick`; see `spec/apps/storeTime.ts`. So a client's request stays in its inbox
- * until no key is left whose deadline was before the request's arrival. Later deadlines do not delay it further. The leader
- * ticks without a pause meanwhile.
+ * A key with a deadline expires only after a `wallTick`; see `spec/apps/storeTime.ts`. So a client's request stays in its inbox
+ * while it names a key whose deadline was before the request's arrival. Later deadlines do not delay it further. The leader
+ * ticks without a pause meanwhile. A tick expires a limited number of keys, so the server has the awaited ones expired first.
  *
  * A leader proposes requests in the order in which it has received them, even as a follower. Its tick could not overtake
  * them, so followers hold requests, too. A follower may not even have received an acknowledged deadline. So it first sends a
@@ -14,11 +14,13 @@
  * may exist only in votes when a leader fails, so those count as well.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import type { ByteString } from '../apps/fields.ts';
+import { MAX_LIST_LENGTH } from '../apps/messages.ts';
 import { monotonicClock } from '../framework/hostRunner.ts';
 import type { ReceivedPacket } from '../framework/io.ts';
 import type { ClientTurns } from '../network/flow/inboxes.ts';
 import type { Batch } from '../rsl/batch.ts';
-import { isRequest } from '../rsl/messages.ts';
+import { isRequest, parse } from '../rsl/messages.ts';
 import type { Replica } from '../rsl/replica.ts';
 import { type LocalRequests, NO_OP } from './localRequests.ts';
 import type { StoreStateMachine } from './machine/store.ts';
@@ -33,6 +35,9 @@ const SKEW_CONFIRMATION_MS = 500;
 
 const NO_OP_INTERVAL_MS = 100;
 
+/** An `expireOverdue` takes no further key once it has this many bytes of them. */
+const MAX_KEYS_BYTES = 1024 * 1024;
+
 const NEVER = Number.POSITIVE_INFINITY;
 
 interface Arrival {
@@ -40,6 +45,12 @@ interface Arrival {
   readonly at: number;
   /** The server's own requests from this sequence number on were sent after the arrival. */
   readonly barrier: number;
+}
+
+interface Waiting extends Arrival {
+  readonly message: Uint8Array;
+  /** The keys that it names, and `undefined` for a range or a count. It is decoded only if some key is overdue. */
+  keys?: readonly (ByteString | undefined)[];
 }
 
 type OwnRequests = Pick<LocalRequests, 'endPoint' | 'nextSeqno' | 'isBusy' | 'send'>;
@@ -50,11 +61,11 @@ export class DeadlineHold implements ClientTurns {
   readonly #requests: OwnRequests;
   readonly #readiness: Pick<Readiness, 'hasCaughtUp'>;
   readonly #replica: () => Replica | undefined;
-  readonly #held = new Map<EndPoint, Arrival & { release(): void }>();
+  readonly #held = new Map<EndPoint, Waiting & { release(): void }>();
   /** Lacks the messages that had no reason to wait when they arrived. */
   readonly #arrivals = new WeakMap<Uint8Array, Arrival>();
-  /** The arrival of the message for which `mustWait` has last returned true. */
-  #waiting: Arrival = { at: 0, barrier: 0 };
+  /** The message for which `mustWait` has last returned true. */
+  #waiting: Waiting = { at: 0, barrier: 0, message: new Uint8Array() };
   /** How many operations the replica had executed when it started. */
   #recovered: number | undefined;
   /** True once it has executed more, and has caught up with a quorum. */
@@ -84,8 +95,7 @@ export class DeadlineHold implements ClientTurns {
 
   noteArrival(messages: readonly Uint8Array[]): void {
     const replica = this.#replica();
-    const mayWait = !replica || timeOf(replica).deadlines.size > 0 || this.#needsBarrier(replica);
-    if (!mayWait) return;
+    if (replica !== undefined && !this.#mayHold(replica)) return;
     const arrival = this.#arrivalNow();
     for (const message of messages) this.#arrivals.set(message, arrival);
   }
@@ -93,11 +103,11 @@ export class DeadlineHold implements ClientTurns {
   mustWait({ src, bytes }: ReceivedPacket): boolean {
     const replica = this.#replica();
     if (replica === undefined) return false;
-    const deadline = this.#firstDeadline(replica);
-    if (deadline === NEVER && !this.#needsBarrier(replica)) return false;
+    const voted = this.#firstVotedDeadline(replica);
+    if (voted === NEVER && !this.#mayHold(replica)) return false;
     if (src === this.#requests.endPoint || !isRequest(bytes)) return false;
-    this.#waiting = this.#arrivals.get(bytes) ?? this.#arrivalNow();
-    return !this.#mayPass(replica, this.#waiting, deadline);
+    this.#waiting = { ...(this.#arrivals.get(bytes) ?? this.#arrivalNow()), message: bytes };
+    return !this.#mayPass(replica, this.#waiting, voted);
   }
 
   enqueue(client: EndPoint, release: () => void): void {
@@ -119,24 +129,58 @@ export class DeadlineHold implements ClientTurns {
       this.#skew.observe(wall);
     this.#wall = wall;
     if (this.#held.size === 0) return;
-    const deadline = this.#firstDeadline(replica);
+    const voted = this.#firstVotedDeadline(replica);
     for (const [client, held] of this.#held) {
-      if (!this.#mayPass(replica, held, deadline)) continue;
+      if (!this.#mayPass(replica, held, voted)) continue;
       this.#held.delete(client);
       held.release();
     }
     if (this.#held.size > 0 && !replica.leads) this.#keepNoOpPending(replica);
   }
 
+  /** Sends a request to expire the overdue keys that clients wait for. Returns false if there are none. */
+  expireAwaitedKeys(): boolean {
+    const replica = this.#replica();
+    const keys: ByteString[] = [];
+    let bytes = 0;
+    for (const key of this.#held.values().flatMap((held) => held.keys ?? [])) {
+      if (keys.length === MAX_LIST_LENGTH || bytes >= MAX_KEYS_BYTES) break;
+      if (key === undefined || !replica || !timeOf(replica).isOverdue(key)) continue;
+      keys.push(key);
+      bytes += key.length;
+    }
+    if (keys.length > 0) this.#requests.send({ type: 'expireOverdue', keys });
+    return keys.length > 0;
+  }
+
   #arrivalNow(): Arrival {
     return { at: Date.now(), barrier: this.#requests.nextSeqno };
   }
 
-  #mayPass(replica: Replica, { at, barrier }: Arrival, deadline: number): boolean {
+  #mayHold(replica: Replica): boolean {
+    return timeOf(replica).deadlines.size > 0 || this.#needsBarrier(replica);
+  }
+
+  #mayPass(replica: Replica, waiting: Waiting, voted: number): boolean {
     // The wall clock may have been set back since the arrival.
-    if (deadline < Math.min(at, Date.now())) return false;
+    const at = Math.min(waiting.at, Date.now());
+    if (voted < at || this.#seesExpiredKey(replica, waiting, at)) return false;
     const executed = replica.executor.replyCache.get(this.#requests.endPoint)?.seqno ?? -1;
-    return executed >= barrier || !this.#needsBarrier(replica);
+    return executed >= waiting.barrier || !this.#needsBarrier(replica);
+  }
+
+  /** True if the request would see a key whose deadline is before `at`, by this server's wall clock. */
+  #seesExpiredKey(replica: Replica, waiting: Waiting, at: number): boolean {
+    const time = timeOf(replica);
+    const { firstDeadline } = time.deadlines;
+    if (firstDeadline >= at) return false;
+    const leaderAt = replica.leads ? at : at - this.#skew.ms;
+    waiting.keys ??= keysIn(waiting.message);
+    return waiting.keys.some((key) =>
+      key === undefined
+        ? Math.max(firstDeadline, time.wall) < leaderAt
+        : time.isOverdue(key) || (time.deadlineOf(key) ?? NEVER) < leaderAt,
+    );
   }
 
   #needsBarrier(replica: Replica): boolean {
@@ -145,23 +189,17 @@ export class DeadlineHold implements ClientTurns {
     return !this.#hasCaughtUp || wall > 0 || deadlines.size > 0;
   }
 
-  /** The earliest deadline that a key may have, by this server's wall clock. */
-  #firstDeadline(replica: Replica): number {
-    const { executor, proposer, acceptor, leads } = replica;
+  /** The earliest deadline that may be acknowledged but is not executed here, by this server's wall clock. */
+  #firstVotedDeadline({ executor, proposer, acceptor, leads }: Replica): number {
     const next = executor.operationsComplete;
-    const { deadlines, wall } = timeOf(replica);
-    const { firstDeadline } = deadlines;
-    // Keys are left that the leader's clock has passed, too.
-    if (firstDeadline < wall && !leads) return firstDeadline;
-    if (!leads) {
-      const voted = acceptor.hasVotedFrom(next) ? deadlineInVotes(acceptor.votes, next) : NEVER;
-      return Math.min(firstDeadline, voted) + this.#skew.ms;
-    }
+    if (!leads)
+      return acceptor.hasVotedFrom(next)
+        ? deadlineInVotes(acceptor.votes, next) + this.#skew.ms
+        : NEVER;
     // The promises omit some operations that this leader lacks.
     if (next < proposer.maxTruncationPoint) return Number.NEGATIVE_INFINITY;
     // Its own proposals are not acknowledged before it has executed them, so only those of earlier leaders count.
-    const promised = proposer.highestVoted >= next ? deadlineInVotes(proposer.votes, next) : NEVER;
-    return Math.min(firstDeadline, promised);
+    return proposer.highestVoted >= next ? deadlineInVotes(proposer.votes, next) : NEVER;
   }
 
   #keepNoOpPending({ election }: Replica): void {
@@ -170,7 +208,7 @@ export class DeadlineHold implements ClientTurns {
     const isDue = now >= this.#noOpSentAt + NO_OP_INTERVAL_MS;
     if (!isDue || requests.isBusy || election.waiting.countOf(requests.endPoint) > 0) return;
     this.#noOpSentAt = now;
-    requests.send(NO_OP);
+    if (!this.expireAwaitedKeys()) requests.send(NO_OP);
   }
 }
 
@@ -206,30 +244,45 @@ function deadlineInVotes(
 
 function deadlineInBatch(batch: Batch): number {
   const deadline =
-    DEADLINES.get(batch) ?? earliest(batch.requests.map(({ request }) => decodeRequest(request)));
+    DEADLINES.get(batch)
+    ?? batch.requests
+      .flatMap(({ request }) => leavesOf(decodeRequest(request)))
+      .reduce((first, leaf) => Math.min(first, leaf.deadline ?? NEVER), NEVER);
   DEADLINES.set(batch, deadline);
   return deadline;
 }
 
+function keysIn(message: Uint8Array): readonly (ByteString | undefined)[] {
+  const parsed = parse(message, false);
+  const request = parsed?.type === 'request' ? decodeRequest(parsed.request) : undefined;
+  return leavesOf(request).map((leaf) => leaf.key);
+}
+
 type Request = ReturnType<typeof decodeRequest>;
 
-const earliest = (requests: readonly Request[]): number =>
-  requests.reduce((first, request) => Math.min(first, deadlineIn(request)), NEVER);
+interface Leaf {
+  readonly type: string;
+  readonly key?: ByteString;
+  readonly deadline?: number;
+}
 
-function deadlineIn(request: Request): number {
-  switch (request?.type) {
-    case 'expireAt':
-      return request.deadline;
+/** Returns the operations, conditions and other requests that contain no further ones. */
+function leavesOf(request: Request): readonly Leaf[] {
+  if (request === undefined) return [];
+  switch (request.type) {
     case 'transaction':
-      return earliest([...request.operations, ...request.otherwise]);
+      return [...request.conditions, ...request.operations, ...request.otherwise];
     case 'batch':
-      return earliest(request.requests);
+      return [...request.watched, ...request.requests.flatMap(leavesOf)];
     case 'as':
-      return deadlineIn(request.request);
+      return leavesOf(request.request);
     case 'each':
-      return earliest(request.requests.map((part) => decodeRequest(part)).filter(isPart));
+      return request.requests
+        .map((part) => decodeRequest(part))
+        .filter(isPart)
+        .flatMap(leavesOf);
     default:
-      return NEVER;
+      return [request];
   }
 }
 

@@ -40,6 +40,7 @@ function server(time = new StoreTime()) {
     leads: () => state.leads,
     isLeaderGone: () => state.isLeaderGone,
     isAwaited: () => state.isAwaited,
+    beforeTick() {},
   };
   const keeper = new Timekeeper(requests, context, systemTimers);
   const expire = (key, ttl) => {

@@ -31,6 +31,8 @@ export interface TimekeeperContext {
   isLeaderGone(): boolean;
   /** True while requests wait for an overdue key to expire; see `deadlineHold.ts`. */
   isAwaited(): boolean;
+  /** May send a request, whose reply is not awaited. */
+  beforeTick(): void;
 }
 
 /** Maps this server's clock to the store's time. */
@@ -98,6 +100,7 @@ export class Timekeeper {
       if (shouldSchedule) this.#alarm.set(now + waitMs);
       return;
     }
+    this.#context.beforeTick();
     TICK_SUBMITTED.emit(time.now, to);
     const tick = { from: time.now, to, seen: time.timersSet };
     this.#requests.submit(

@@ -413,6 +413,19 @@ test('a key with a deadline expires by the wall clock, however little time the s
   expect(ttlAt(5, 9_999)).toBe(50n);
 });
 
+test('of the keys that a tick has left, a server can have some expired first', () => {
+  const request = createStore({ expiredAtOnce: 1 }, 6);
+  const keys = [...'abcd'];
+  for (const key of keys) {
+    request('set', { ...SET, key });
+    request('expireAt', { key, ttl: 100, deadline: key === 'd' ? 10 : 9 });
+  }
+  request('wallTick', { from: 0, to: 1, seen: 0, wall: 10 });
+  request('expireOverdue', { keys: [...'accd'] });
+  expect(keys.filter((key) => request('get', { key }).type === 'found')).toEqual(['b', 'd']);
+  expect(request('status', {}).revision).toBe(keys.length + 2);
+});
+
 test('a part of a later version counts by its length, like any that is malformed', () => {
   const requests = Array(2).fill(encodeRequest({ type: 'read', ...K }));
   const repliesAt = (version) =>

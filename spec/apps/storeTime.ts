@@ -21,13 +21,15 @@
  *
  *     expireAt(k, t, d)                like expire(k, t), and k expires at the latest when the wall clock passes d
  *     wallTick(from, to, seen, wall)   a tick, at which the leader's wall clock showed `wall`
+ *     expireOverdue(keys)              expires those of the keys whose deadline is before that
  *
- * Both are in milliseconds since 1970. A deadline is removed or replaced with the timer of its key. Servers hold a client's
- * request until ticks have expired all keys whose deadline was before its arrival.
+ * `d` and `wall` are in milliseconds since 1970. A deadline is removed or replaced with the timer of its key. Servers hold a
+ * client's request until each key that it names has expired, if its deadline was before the request's arrival.
  *
  * **Guarantee.** A request does not see a key whose deadline had passed, by the leader's wall clock, when the request was
- * made, if the request that set the deadline was answered by then. The exceptions concern a request that a server keeps, to
- * forward it or to propose it as the next leader:
+ * made, if the request that set the deadline was answered by then. But ranges and counts wait only for the next tick, so they
+ * include the overdue keys that exceed its limit. The other exceptions concern a request that a server keeps, to forward it
+ * or to propose it as the next leader:
  *
  * - A follower judges by its own wall clock, or by the latest tick if it is more than half a second ahead of the ticks.
  * - Until it has executed the first deadline that the store ever had, it knows only those that it has voted for.

@@ -60,7 +60,7 @@ const SENT_FOR = {
   swap: ['read', 'revisionOf', 'revision'],
   cache: ['readRange', 'commits'],
   deletePrefix: ['deletePrefix'],
-  expireAt: ['expireAt', 'wallTick'],
+  expireAt: ['expireAt', 'wallTick', 'expireOverdue'],
 };
 
 test('clients use every request and condition of the store; add a new one to sessions/actions.ts', () => {

@@ -153,6 +153,10 @@ export function storeRequests(
   function randomField(name: string, kind: Kind, key: Bytes, state: StoreState): unknown {
     if (kind === 'parts')
       return Array.from({ length: random.pick(lengths) }, () => randomPart(state));
+    if (kind === 'keys')
+      return Array.from({ length: random.pick(lengths) }, () =>
+        randomField('key', 'key', key, state),
+      );
     const list = LISTS[kind];
     const nested = NESTED[kind];
     if (nested) return randomMessage(nested, state);

@@ -82,7 +82,7 @@ function createExtension(
   const isAwaited = (): boolean => hold.isWaitingForTick;
   const timekeeper = new Timekeeper(
     requests,
-    { store, leads, isLeaderGone, isAwaited },
+    { store, leads, isLeaderGone, isAwaited, beforeTick: () => hold.expireAwaitedKeys() },
     systemTimers,
   );
   const watchers = new Watchers(transport, servedStore);

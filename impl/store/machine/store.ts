@@ -187,8 +187,12 @@ export class StoreStateMachine implements Service {
       this.changes.skipTo(revision);
       return STORED;
     }
-    if (request.type !== 'tick' && request.type !== 'wallTick') return this.users.manage(request);
     const { time } = this;
+    if (request.type === 'expireOverdue') {
+      for (const key of request.keys) if (time.isOverdue(key)) keyspace.delete(key, 'expired');
+      return STORED;
+    }
+    if (request.type !== 'tick' && request.type !== 'wallTick') return this.users.manage(request);
     const { expiredAtOnce } = keyspace.limits;
     if (!time.tick(request)) return { type: 'stale' };
     for (let count = 0; count < expiredAtOnce; count++) {

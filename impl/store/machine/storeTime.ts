@@ -116,6 +116,11 @@ export class StoreTime extends TimerTable {
     return this.deadlines.get(key) as number | undefined;
   }
 
+  /** True if the key's deadline was before the last `wallTick`, which had too many keys to expire. */
+  isOverdue(key: ByteString): boolean {
+    return (this.deadlineOf(key) ?? this.wall) < this.wall;
+  }
+
   /** Creates a timer that has not started yet. */
   next(ttl: number): StartingTimer {
     return { type: 'starting', ttl, number: ++this.timersSet };

@@ -293,7 +293,7 @@ describe('generated histories', () => {
     keys: ['a', 'a', 'ab', 'b'],
     values: ['1', '2', 'x', 'long'],
     lengths: [0, 1, 1, 2, 2],
-    types: [...ALL_TYPES, 'tick', 'wallTick'],
+    types: [...ALL_TYPES, 'tick', 'wallTick', 'expireOverdue'],
     weights: {
       set: 14,
       read: 6,
