@@ -30,7 +30,7 @@ test.for([
     /upgrade or replace a$/,
     { fate: 'not executed', servers: ['a'] },
   ],
-  [new ServersOutdatedError('refused', []), /prevent that$/, { fate: 'not executed' }],
+  [new ServersOutdatedError('refused', []), /without storeversion=$/, { fate: 'not executed' }],
   [
     new ServersOutdatedError(true, ['a']),
     /a must be upgraded first: it may have/,
