@@ -19,7 +19,7 @@ const BLOCKS_MERGED = new Probe('replicaRare', 'two blocks of ordered keys are m
 export class OrderedKeys {
   readonly #maxBlockSize: number;
   /** No block is empty. */
-  readonly #blocks: string[][] = [];
+  #blocks: string[][] = [];
 
   constructor(maxBlockSize = MAX_BLOCK_SIZE.value) {
     this.#maxBlockSize = maxBlockSize;
@@ -61,6 +61,20 @@ export class OrderedKeys {
       blocks.splice(index + 1, 1);
     }
     if (block.length === 0) blocks.splice(index, 1);
+  }
+
+  /** Removes and returns the keys that match, in one pass. */
+  extract(matches: (key: string) => boolean): readonly string[] {
+    const extracted: string[] = [];
+    const blocks: string[][] = [];
+    for (const key of this.from('')) {
+      const last = blocks.at(-1);
+      if (matches(key)) extracted.push(key);
+      else if (last !== undefined && last.length < this.#maxBlockSize) last.push(key);
+      else blocks.push([key]);
+    }
+    this.#blocks = blocks;
+    return extracted;
   }
 
   /** Returns the highest key ≤ `key`. */

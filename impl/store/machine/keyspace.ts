@@ -18,7 +18,7 @@ import { Tap } from '../../framework/probes.ts';
 import type { KeyEffect, StoreChanges } from './storeChanges.ts';
 import type { OPERATION_REPLIES } from './storeMessages.ts';
 import { StoreQueues } from './storeQueues.ts';
-import { type StoredTimer, StoreTime } from './storeTime.ts';
+import { type RunningTimers, type StoredTimer, StoreTime, type TimerTable } from './storeTime.ts';
 import { endOfPrefix } from './storeUsers.ts';
 
 export type Reply = OutgoingMessage<typeof OPERATION_REPLIES>;
@@ -39,6 +39,8 @@ export interface DeletedPrefix {
   readonly prefix: ByteString;
   readonly pages: readonly EntryPage[];
   readonly expiries: readonly (readonly [ByteString, Expiry])[];
+  /** The timers and deadlines that were removed in bulk. */
+  readonly extracted: readonly (readonly [TimerTable, RunningTimers])[];
 }
 
 /** The changes of a transaction that may still fail. Deleted pages stand for their keys, which would fill the heap. */
@@ -56,8 +58,14 @@ export const INVALID = { type: 'invalid' } as const;
 /** The bytes charged to the budget for a timer, or for a deadline. */
 export const timerBytes = (key: ByteString): number => ENTRY_BYTES + key.length;
 
+const bytesOfTimers = (timers: RunningTimers): number =>
+  Iterator.from(timers).reduce((sum, [key]) => sum + timerBytes(key), 0);
+
 const expiryBytes = (key: ByteString, expiry: Expiry | undefined): number =>
   expiry === undefined ? 0 : timerBytes(key) * (expiry.deadline === undefined ? 1 : 2);
+
+/** Removing one timer takes about as long as scanning this many. */
+const SCANS_PER_REMOVAL = 32;
 
 interface Store {
   readonly version: number;
@@ -165,12 +173,21 @@ export class Keyspace {
   deletePrefix(prefix: ByteString): DeletedPrefix {
     const pages = this.entries.deleteRange(prefix, endOfPrefix(prefix));
     const expiries: (readonly [ByteString, Expiry])[] = [];
-    for (const key of this.#keysToRelease(prefix, pages)) {
+    const { time, queues } = this;
+    const isBulk = countIn(pages) * SCANS_PER_REMOVAL > time.size + queues.size;
+    const singleKeys = isBulk
+      ? [...time.startingKeys(), ...queues.keys()].filter((key) => key.startsWith(prefix))
+      : keysIn(pages);
+    for (const key of singleKeys) {
       const expiry = this.expiryOf(key);
       if (expiry !== undefined && this.uncommitted !== undefined) expiries.push([key, expiry]);
       this.#release(key);
     }
-    const deleted = { prefix, pages, expiries };
+    const extracted = (isBulk ? [time, time.deadlines] : []).map(
+      (table) => [table, table.extractRunning(prefix)] as const,
+    );
+    for (const [, timers] of extracted) this.entries.reserve(-bytesOfTimers(timers));
+    const deleted = { prefix, pages, expiries, extracted };
     if (this.uncommitted === undefined) this.#recordPrefix(deleted);
     else {
       this.uncommitted.items.push(deleted);
@@ -179,11 +196,17 @@ export class Keyspace {
     return deleted;
   }
 
-  /** Returns at least those deleted keys that have a timer or waiters. It scans the smaller of the two sets. */
-  #keysToRelease(prefix: ByteString, pages: readonly EntryPage[]): Iterable<ByteString> {
-    const { time, queues } = this;
-    if (countIn(pages) <= time.size + queues.size) return keysIn(pages);
-    return [...time.names(), ...queues.keys()].filter((key) => key.startsWith(prefix));
+  /** Undoes `deletePrefix`. Everything fits in the budget, because it did before. */
+  restorePrefix({ pages, expiries, extracted }: DeletedPrefix): void {
+    for (const page of pages) {
+      for (let index = 0; index < page.count; index++)
+        this.entries.put(page.keyAt(index), page.valueAt(index), page.stampAt(index));
+    }
+    for (const [key, expiry] of expiries) this.setExpiry(key, expiry);
+    for (const [table, timers] of extracted) {
+      this.entries.reserve(bytesOfTimers(timers));
+      for (const [key, deadline] of timers) table.set(key, deadline);
+    }
   }
 
   /** Records the changes of the transaction that has succeeded. */

@@ -1,10 +1,11 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { checkedService } from '../../../refinement/apps/checkedService.ts';
 import { ofBytes, toBytes } from '../../../refinement/framework/byteStrings.ts';
 import { LIMITS, storeWithLimits } from '../../../spec/apps/store.ts';
 import { STEP_WORK } from '../../../spec/apps/storeEach.ts';
 import * as messages from '../../../spec/apps/storeMessages.ts';
 import { ENTRY_BYTES } from '../../apps/entryMap.ts';
+import { OrderedKeys } from '../../apps/orderedKeys.ts';
 import { storeServiceWithLimits } from './store.ts';
 
 const get = (key) => ({ type: 'get', key });
@@ -70,6 +71,30 @@ test('a tick expires a limited number of keys, earliest first, each with a revis
     { type: 'expired', revision: 5, key: 'b' },
   ]);
   expect(execute({ type: 'status' })).toMatchObject({ keys: 1, expiring: 1 });
+});
+
+test.for([
+  ['one key', 'k99', 2],
+  ['some keys', 'k2', 0],
+  ['most keys', 'k', 0],
+])('deleting %s by prefix removes their timers, unless it is undone', ([, prefix, oneByOne]) => {
+  const keys = [...Array.from({ length: 100 }, (_, index) => `k${index}`), 'other'];
+  const operations = keys.flatMap((key) => [
+    set(key),
+    { type: 'expireAt', key, ttl: 9, deadline: 9 },
+  ]);
+  const { execute, manage, machine, state } = storeAfter([transaction(operations)]);
+  manage({ type: 'tick', from: 0, to: 1, seen: keys.length });
+  const before = [state(), machine.usedBytes];
+  const deletion = { type: 'deletePrefix', prefix };
+  expect(execute(transaction([deletion, expire('other', 0)])).type).toBe('aborted');
+  expect([state(), machine.usedBytes]).toEqual(before);
+  const removal = vi.spyOn(OrderedKeys.prototype, 'delete');
+  onTestFinished(() => removal.mockRestore());
+  execute(deletion);
+  expect(removal).toHaveBeenCalledTimes(oneByOne);
+  manage({ type: 'tick', from: 1, to: 99, seen: keys.length });
+  expect([execute({ type: 'status' }).expiring, machine.usedBytes]).toEqual([0, 0]);
 });
 
 describe('a transaction', () => {

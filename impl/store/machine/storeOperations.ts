@@ -167,7 +167,7 @@ function undo(keyspace: Keyspace, undoLog: readonly UndoEntry[]): void {
   const { entries } = keyspace;
   for (const saved of undoLog.toReversed()) {
     if ('pages' in saved) {
-      undoPrefix(keyspace, saved);
+      keyspace.restorePrefix(saved);
       continue;
     }
     const { key, value, stamp, expiry } = saved;
@@ -176,14 +176,6 @@ function undo(keyspace: Keyspace, undoLog: readonly UndoEntry[]): void {
     else entries.put(key, value, stamp);
     keyspace.setExpiry(key, expiry);
   }
-}
-
-function undoPrefix(keyspace: Keyspace, { pages, expiries }: DeletedPrefix): void {
-  for (const page of pages) {
-    for (let index = 0; index < page.count; index++)
-      keyspace.entries.put(page.keyAt(index), page.valueAt(index), page.stampAt(index));
-  }
-  for (const [key, expiry] of expiries) keyspace.setExpiry(key, expiry);
 }
 
 export function range(

@@ -16,10 +16,12 @@ type StartingTimer = Timer & { readonly type: 'starting' };
 /** A running timer is stored as its deadline. */
 export type StoredTimer = StartingTimer | number;
 
+export type RunningTimers = Iterable<readonly [key: ByteString, deadline: number]>;
+
 /** Timers by name. */
 export class TimerTable {
   readonly #starting = new Map<ByteString, StartingTimer>();
-  readonly #deadlines = new SnapshotMap<ByteString, number>();
+  #deadlines = new SnapshotMap<ByteString, number>();
   /** Each element is a deadline followed by a key. */
   readonly #byDeadline = new OrderedKeys();
 
@@ -38,9 +40,8 @@ export class TimerTable {
     return first === undefined ? Number.POSITIVE_INFINITY : readDeadline(first);
   }
 
-  *names(): Generator<ByteString> {
-    yield* this.#starting.keys();
-    yield* this.#deadlines.keys();
+  startingKeys(): Iterable<ByteString> {
+    return this.#starting.keys();
   }
 
   get(key: ByteString): StoredTimer | undefined {
@@ -59,6 +60,19 @@ export class TimerTable {
       this.#deadlines.set(key, timer);
       this.#byDeadline.add(toSortKey(timer, key));
     }
+  }
+
+  /** Removes the running timers of the keys with a prefix, in one pass over all timers. Returns them. */
+  extractRunning(prefix: ByteString): RunningTimers {
+    const extracted = this.#byDeadline.extract((each) => each.startsWith(prefix, DEADLINE_BYTES));
+    if (2 * extracted.length <= this.#deadlines.size)
+      for (const [key] of timersIn(extracted)) this.#deadlines.delete(key);
+    else {
+      this.#deadlines = new SnapshotMap();
+      for (const [key, deadline] of timersIn(this.#byDeadline.from('')))
+        this.#deadlines.set(key, deadline);
+    }
+    return { [Symbol.iterator]: () => timersIn(extracted) };
   }
 
   /** Starts the timers that a tick has seen. */
@@ -153,6 +167,10 @@ function toSortKey(deadline: number, key: ByteString): ByteString {
   bytes[DEADLINE_BYTES - 1] = deadline % 256;
   bytes.write(key, DEADLINE_BYTES, 'latin1');
   return bytes.toString('latin1');
+}
+
+function* timersIn(sortKeys: Iterable<ByteString>): Generator<[ByteString, number]> {
+  for (const sortKey of sortKeys) yield [sortKey.slice(DEADLINE_BYTES), readDeadline(sortKey)];
 }
 
 function readDeadline(sortKey: ByteString): number {

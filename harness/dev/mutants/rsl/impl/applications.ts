@@ -288,8 +288,8 @@ export const store: readonly ServiceMutant[] = [
     ],
     'store: ends a commit after each change': ['changes.revision > this.committed', 'false'],
     'store: keeps the timers of a deleted prefix': [
-      'this.#keysToRelease(prefix, pages)',
-      'this.queues.size > 0 ? keysIn(pages) : []',
+      'isBulk ? [time, time.deadlines] : []',
+      'isBulk ? [time.deadlines] : []',
     ],
   }),
   ...bugsIn(OPERATIONS, killedBy([REPLY, STATE, SNAPSHOT, RESTORED], {}, ALONE), {
