@@ -87,13 +87,14 @@ class Scopes {
     const { roles } = system.hosts;
     this.#system = system;
     this.#traits = traits;
-    this.#isWide = isWide;
+    // A counter that travels around a ring relates both ends of a packet, and their neighbours.
+    this.#isWide = isWide || traits.countsHops;
     this.#vocabulary = {
       totalOf: ([only, other]) =>
         `${other === undefined ? listSource(roles[only as number] as Role) : 'hosts'}.length`,
       mayBeIndex: ({ reads }) => reads.every(({ field }) => !traits.beyondIndices.has(field)),
       unnamed: new Set(isWide ? [] : [...traits.interchangeable].map(quote)),
-      hasSuccessors: isWide,
+      hasSuccessors: this.#isWide,
     };
   }
 
@@ -295,11 +296,22 @@ class Scopes {
   }
 
   #ofRing(hosts: readonly HostVariable[]): readonly Atom[] {
+    const { isRing, countsHops } = this.#traits;
     const [a, b, c] = hosts.map(({ name }) => `${name}Index`);
-    if (this.#system.compiled.roles || !this.#traits.isRing || c === undefined) return [];
+    if (this.#system.compiled.roles || !isRing || b === undefined) return [];
+    const follows = (x = '', text = '') =>
+      comparison(
+        { text, reads: [] },
+        '===',
+        `(${x} + 1 < hosts.length ? ${x} + 1 : 0)`,
+        WEIGHTS.names,
+      );
     const between = (x = '', y = '', z = '') =>
       truth(`(${x} < ${z} ? ${x} < ${y} && ${y} < ${z} : ${x} < ${y} || ${y} < ${z})`, []);
-    return [between(b, c, a), between(c, b, a)];
+    return [
+      ...(countsHops ? [follows(a, b), follows(b, a)] : []),
+      ...(c === undefined ? [] : [between(b, c, a), between(c, b, a)]),
+    ];
   }
 }
 

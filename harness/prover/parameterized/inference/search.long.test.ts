@@ -7,6 +7,7 @@ import { lockServer } from '../../../dev/testing/prover/protocols/lockServer.ts'
 import { paxos, paxosInvariants } from '../../../dev/testing/prover/protocols/paxos.ts';
 import { ringLeader } from '../../../dev/testing/prover/protocols/ringLeader.ts';
 import { toyConsensus } from '../../../dev/testing/prover/protocols/toyConsensus.ts';
+import ring from '../../../examples/inductiveRing.ts';
 import twoPhase from '../../../examples/twoPhase.ts';
 import { compile as compileSystem } from '../../../models/compile/compile.ts';
 import { resolveSettings } from '../../../models/compile/settings.ts';
@@ -139,6 +140,7 @@ for (const { name, description } of [
 test.each([
   ['keys that move', movingKeys, undefined],
   ['two-phase commit with many transactions', twoPhaseGuarantees, undefined],
+  ['a token ring', { ...ring.description, invariants: {}, packetInvariants: {} }, undefined],
   ['a quorum of two out of three hosts', vote, 3],
   ['a counter', counter(-1), 1],
 ])('%s is proved from its guarantee', SLOW, async (_, description, hosts) => {

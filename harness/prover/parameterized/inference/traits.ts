@@ -6,6 +6,8 @@ import type { Run } from '../samples.ts';
 
 export interface Traits {
   readonly isRing: boolean;
+  /** True for a ring with numbers that grow beyond the indices of hosts. */
+  readonly countsHops: boolean;
   readonly singlesOutFirst: boolean;
   readonly usesIndices: boolean;
   /** The numbers other than 0 with which it compares fields. */
@@ -73,14 +75,17 @@ export function traitsOf(hypothesis: Hypothesis, runs: readonly Run[]): Traits {
   const code = functionsIn((runs[0] as Run).subject.code)
     .closures.map(({ source, node }) => source.textOf(node))
     .join('\n');
+  const isRing = byType.some((all) => all.every(({ from, to, size }) => to === (from + 1) % size));
+  const beyondIndices = fieldsBeyondIndices(runs);
   return {
-    isRing: byType.some((all) => all.every(({ from, to, size }) => to === (from + 1) % size)),
+    isRing,
+    countsHops: isRing && beyondIndices.size > 0,
     singlesOutFirst:
       /hosts(?:\[0\]|\.at\(0\)|: \[)|\] = hosts/.test(code)
       || byType.some((all) => all.every(({ from, to }) => from === 0 || to === 0)),
     numbers: numbersIn(hypothesis),
     usesIndices: /\b(?:indexOf|findIndex)\b/.test(code),
-    beyondIndices: fieldsBeyondIndices(runs),
+    beyondIndices,
     interchangeable: interchangeableWords(runs, code),
   };
 }
