@@ -14,3 +14,8 @@ test('the prover sees a module from the archive as a module, with its imports, a
   const args = ['--input-type=module', '--eval', program];
   expect(execFileSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' })).toBe('Session\n');
 });
+
+test('a check runs under a loader that translates packages to CommonJS', () => {
+  const args = '--import tsx dist/harness/cli.js campaign lock --runs 5 --jobs 1'.split(' ');
+  expect(execFileSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' })).toContain('GREEN');
+});

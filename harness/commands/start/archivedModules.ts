@@ -79,8 +79,8 @@ export class ArchivedModules implements ModuleArchive {
   readonly #link = (name: string, isDefault = false): unknown => {
     const isOwn = this.#file.has(name);
     const exports = isOwn ? this.#evaluate(name) : requirePackage(name);
-    const isModule = isOwn || exports[Symbol.toStringTag] === 'Module';
-    return isDefault && isModule ? exports.default : exports;
+    // Node marks an ES module so, and so does a loader that translates it to CommonJS, such as tsx.
+    return isDefault && (isOwn || exports.__esModule) ? exports.default : exports;
   };
 
   /** Implements `import()`. */
