@@ -30,11 +30,11 @@ export function tryMinority(
     : { minority: { behaviours }, failure };
 }
 
-const ACCEPTANCE = 'faults: { staysDown: 0 }';
-
 export const formatStall = ({ refusal }: CampaignFailure): string =>
   `while a minority of the hosts stays down, a fair behaviour violates "${refusal.clause}". `
-  + `If the system needs all its hosts, add \`${ACCEPTANCE}\` to its description`;
+  + 'If a goal should skip dead hosts, let it read `live` instead of `hosts`. '
+  + 'If the system needs all its hosts, add `faults: { staysDown: 0 }` to its description. '
+  + '`staysDown` also takes a number for each role, or a condition';
 
 /** The sentence of the verdict for a description that does not state its tolerance. */
 export function formatMinorityTrial(trial: MinorityTrial | undefined): readonly string[] {

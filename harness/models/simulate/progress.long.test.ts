@@ -82,7 +82,9 @@ describe('hosts that stay down', () => {
   test('are a minority by default, whose stall is NOT GREEN and names its acceptance', () => {
     const long = { runs: 300, steps: 100 };
     check(writes(2), long)();
-    expect(check(writes(3), long)).toThrow(/^NOT GREEN.*`faults: { staysDown: 0 }`.*stays down/s);
+    expect(check(writes(3), long)).toThrow(
+      /^NOT GREEN.*read `live`.*`faults: { staysDown: 0 }`.*stays down/s,
+    );
     check(writes(3), { ...long, strict: false })();
   });
 
