@@ -49,7 +49,7 @@ export function notReadyReason(r: ReadinessContext): string | undefined {
     return `This server is catching up: it is at operation ${operationsComplete} of ${latestOperation(r)}`;
   }
   if (r.policy?.mayExecute?.() === false && lacksOperations(r)) {
-    return `This server waits for the others, because other code may have answered operation ${operationsComplete}`;
+    return `This server waits for the others, because it needs their result of operation ${operationsComplete}`;
   }
   const voters = membership.configurationAt(operationsComplete)?.voters;
   return voters?.includes(constants.index) === false ? 'This server does not vote' : undefined;

@@ -41,7 +41,8 @@ export class UndoError extends Error {}
 export class PoisonError extends Error {
   constructor() {
     super(
-      'the server has ended three times while it executed this request, so the request is skipped',
+      'the server has ended three times while it executed this request, so the request is skipped once all servers agree. '
+        + 'If one is lost, remove the cause and restart the others, which then try again',
     );
     this.stack = '';
   }

@@ -10,6 +10,9 @@
  *
  * From then on the request fails without being executed. Other replicas may have survived it, so `exhaustion.ts` decides
  * whether the failure stands. The checkpoint has the batch without the request, so that no recovery executes it.
+ *
+ * That decision needs every member. If a run ends without it, the next one executes the request again: the operator may
+ * have removed the cause, and the missing member may never return.
  */
 import { type Batch, batchOf } from '../../rsl/batch.ts';
 import type { Replica } from '../../rsl/replica.ts';
@@ -53,7 +56,8 @@ export class PoisonRequests {
     const stored: Suspect | null = typeof file === 'object' ? JSON.parse(file.content) : null;
     if (stored !== null) {
       const { operation, poison, running } = stored;
-      this.#inherited = { operation, poison: poison.concat(running ?? []) };
+      const isUndecided = running === undefined && !options.mayHaveAnswered(operation);
+      this.#inherited = { operation, poison: isUndecided ? [] : poison.concat(running ?? []) };
     }
     // Another program's file may have the name.
     this.#isSearching = file !== 'damaged' && (options.hasCrashed || stored !== null);
