@@ -3,7 +3,9 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { MemoryStorage } from '../../../harness/dev/testing/hosts/memoryStorage.ts';
 import { RunningReplicas } from '../../../harness/dev/testing/rsl/runningReplicas.ts';
 import { FAILURE_REPLY_BYTES } from '../../../spec/apps/application.ts';
+import { marshal } from '../../framework/marshal.ts';
 import { DEFAULT } from '../../rsl/parameters.ts';
+import { COMPARISON_MESSAGE } from '../../server/comparisonMessages.ts';
 import { SWITCH_BYTES, withUndo } from '../../server/undoingService.ts';
 import { ExhaustionAgreement } from './exhaustion.ts';
 
@@ -90,6 +92,7 @@ function deploy(depths: number[], skipping: number[] = [], answering: number[] =
   run(500);
   return {
     cluster,
+    networks,
     running,
     warnings,
     stack,
@@ -194,6 +197,17 @@ test('a replica that returns and survives a skipped request prevails', () => {
   expect(call(1).replies).toEqual(['21']);
   run(10_000);
   expect(sums()).toEqual(['21', '21', '21']);
+});
+
+test('a replica that has abstained gets a snapshot from peers that know of no doubt', () => {
+  const { cluster, networks, call, run, sums } = deploy([10, 10, 10]);
+  const operation = cluster.hosts[2].executor.operationsComplete + 1;
+  const report = { type: 'exhaustion', operation, checksum: 0, isFinal: 1, hasSkipped: 0 };
+  // The sender restarts afterwards.
+  networks[2].onExhaustionReport(cluster.ids[0], marshal(COMPARISON_MESSAGE, report));
+  for (const depth of [1, 2, 3]) call(depth);
+  run(10_000);
+  expect(sums()).toEqual(['6', '6', '6']);
 });
 
 test('a replica alone is not ready, answers nothing, and saves no checkpoint', () => {

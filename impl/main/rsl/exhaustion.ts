@@ -109,7 +109,9 @@ export class ExhaustionAgreement {
     policy.needsOtherState = () =>
       (this.#isInDoubt && this.#needsSnapshot) || needsOtherState?.() === true;
     policy.needsSnapshot = (server) =>
-      this.#checkpointOf(server) <= this.#latestDoubted || needsSnapshot?.(server) === true;
+      this.#checkpointOf(server)
+        <= Math.max(this.#latestDoubted, this.#abstentions.get(server)?.operation ?? -1)
+      || needsSnapshot?.(server) === true;
     policy.notSavedReason = () =>
       this.#doubt?.isSettled === false
         ? 'because the replicas have not yet agreed on a call that has failed'
@@ -119,7 +121,7 @@ export class ExhaustionAgreement {
   /** Call after each batch of steps. */
   check(): void {
     const doubt = this.#doubt;
-    this.#sampleReached();
+    this.#runPeriodicTasks();
     if (this.#settled.operation >= 0) this.#informLaggards();
     if (doubt === undefined) return;
     const { replayCheck, policy } = this.#replica;
@@ -165,11 +167,14 @@ export class ExhaustionAgreement {
     return true;
   }
 
-  #sampleReached(): void {
+  #runPeriodicTasks(): void {
     const now = performance.now();
     if (now < this.#sampledAt + SAMPLE_INTERVAL_MS) return;
     this.#sampledAt = now;
     for (const server of this.#network.reached) this.#reachedAt.set(server, now);
+    // A peer that has restarted has forgotten the doubt, and would send operations instead of a snapshot.
+    if (this.#firstExecutable > this.#replica.executor.operationsComplete)
+      this.#abstain(this.#firstExecutable - 1);
   }
 
   #isReached(server: EndPoint): boolean {
