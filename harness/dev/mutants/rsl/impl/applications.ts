@@ -208,7 +208,7 @@ export const store: readonly ServiceMutant[] = [
       "if (to !== '' && key >= to) more = true;\n      if (more) break;",
     ],
   }),
-  ...bugsIn(OPERATIONS, killedBy([REPLY, STATE], {}, ALONE), {
+  ...bugsIn(OPERATIONS, killedBy([REPLY, STATE, SNAPSHOT], {}, ALONE), {
     'store: leaves a part of a failed transaction behind': ['      undo(keyspace, undoLog);\n', ''],
     'store: rolls changes back in the wrong order': ['undoLog.toReversed()', 'undoLog'],
   }),
