@@ -59,7 +59,7 @@ describe('ironfleet induction', () => {
     expect(help.code).toBe(0);
     const unknown = await induction('primary-backup');
     expect(unknown.stderr).toMatch(
-      /^ERROR - primary-backup has no `packetInvariants`, .*: ironfleet explore .*\n$/,
+      /^ERROR - primary-backup has `clients`, .* use `ironfleet prove` or `ironfleet explore`\n$/,
     );
     expect(unknown.code).toBe(2);
     const unknownInvariant = await induction('rsl', '--only', 'R99');
