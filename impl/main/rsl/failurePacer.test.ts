@@ -46,7 +46,7 @@ function pacedServer(undoMs = UNDO_MS) {
       client.calls.push(...calls);
       return calls;
     },
-    turn() {
+    receive() {
       for (const [src, client] of clients) {
         while (!client.isHeld && client.received < client.calls.length) {
           const call = client.calls[client.received];
@@ -63,6 +63,9 @@ function pacedServer(undoMs = UNDO_MS) {
           replica.step(io, 'packet');
         }
       }
+    },
+    turn(beforeAdmission = () => {}) {
+      server.receive();
       const before = blockedMs;
       cluster.advance(1);
       server.longestTurnMs = Math.max(server.longestTurnMs, blockedMs - before);
@@ -70,6 +73,7 @@ function pacedServer(undoMs = UNDO_MS) {
         const call = clients.get(client).calls[msg.seqno];
         call.waitedMs = performance.now() - call.sentAt;
       }
+      beforeAdmission();
       pacer.admit();
       vi.advanceTimersByTime(1);
       server.turns++;
@@ -182,6 +186,19 @@ test.for([
     return server.turns - before;
   };
   expect([turnsOfBurst(), turnsOfBurst()]).toEqual(turns);
+});
+
+test('a client that always has a write pending does not shut out another', () => {
+  const server = pacedServer();
+  const stream = () => {
+    server.send('01', 'ok');
+    server.receive();
+  };
+  stream();
+  for (let turn = 0; turn < 5; turn++) server.turn(stream);
+  const [other] = server.send('02', 'ok');
+  for (let turn = 0; turn < 3; turn++) server.turn(stream);
+  expect(other.waitedMs).toBeDefined();
 });
 
 test('many new clients that succeed are admitted in a few turns, and later in two', () => {

@@ -206,9 +206,11 @@ export class FailurePacer {
     const total = pending.size + released;
     if (total === 0 || (total + 1) * this.#app.expectedUndoMs <= MAX_STALL_MS) return true;
     const own = pending.countOf(client);
-    return own > 0
-      ? own < this.#windows.of(client)
-      : pending.clientCount + released < this.#windows.of(ALL);
+    if (own > 0) return own < this.#windows.of(client);
+    // A single client whose writes overlap widens no window for the others, and would shut them out.
+    const [succeeded = ALL] = this.#succeeded;
+    const minClients = pending.countOf(succeeded) > 0 ? 2 : 1;
+    return pending.clientCount + released < Math.max(this.#windows.of(ALL), minClients);
   }
 
   /** For how long the client is held back at least. */
