@@ -40,7 +40,7 @@ function server(time = new StoreTime()) {
     leads: () => state.leads,
     isLeaderGone: () => state.isLeaderGone,
     isAwaited: () => state.isAwaited,
-    beforeTick() {},
+    beforeTick: vi.fn(),
   };
   const keeper = new Timekeeper(requests, context, systemTimers);
   const expire = (key, ttl) => {
@@ -54,7 +54,7 @@ function server(time = new StoreTime()) {
     expire(key, 1e9);
     return performance.now() + inMs;
   };
-  return Object.assign(state, { keeper, expire, expireAt });
+  return Object.assign(state, { keeper, context, expire, expireAt });
 }
 
 test('a store without timers gets no ticks', () => {
@@ -153,6 +153,7 @@ test('keys expire just after their deadline, without a pause between ticks', () 
   const [due] = [...'abc'].map((key) => leader.expireAt(key, 2_500));
   vi.advanceTimersByTime(5_000);
   expect([leader.expiredAt - due, leader.ticks]).toEqual([1 + 3, 3 + 3]);
+  expect(leader.context.beforeTick).toHaveBeenCalledTimes(leader.ticks);
 });
 
 test.for([

@@ -73,6 +73,17 @@ test('a tick expires a limited number of keys, earliest first, each with a revis
   expect(execute({ type: 'status' })).toMatchObject({ keys: 1, expiring: 1 });
 });
 
+test('only overdue keys are expired ahead of their turn, each once', () => {
+  const expireAt = (key) => ({ type: 'expireAt', key, ttl: 99, deadline: key === 'd' ? 10 : 9 });
+  const writes = [...'abcd'].flatMap((key) => [set(key), expireAt(key)]);
+  const { execute, manage } = storeAfter([...writes, set('e')], { expiredAtOnce: 1 });
+  manage({ type: 'wallTick', from: 0, to: 1, seen: 0, wall: 10 });
+  manage({ type: 'expireOverdue', keys: [...'accde'] });
+  expect(execute({ type: 'changes', prefix: '', since: 6 }).changes).toEqual([
+    { type: 'expired', revision: 7, key: 'c' },
+  ]);
+});
+
 test.for([
   ['one key', 'k99', 2],
   ['some keys', 'k2', 0],
