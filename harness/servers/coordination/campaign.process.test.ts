@@ -48,14 +48,24 @@ test('the incomplete message of a removed server is discarded', () => {
 
 const SERVER = new PatchedBuild('harness/servers/coordination/scripts/server.js');
 
+const BUGS = {
+  ...STORE_BUGS,
+  'a request does not wait for its overdue key': {
+    file: 'impl/store/deadlineHold.ts',
+    find: 'if (firstDeadline >= at) return false;',
+    replace: 'if (firstDeadline >= at || replica.leads) return false;',
+  },
+};
+
 test.for([
+  ['a request does not wait for its overdue key', /a key is gone once its deadline has passed/],
   ['time is taken from a client', /the gate rejects a client's privileged request/],
   [
     'the leader ticks only once a second',
     /promptly[\s\S]*last sent .* to server\d[\s\S]*server\d at .*: becomes the leader/,
   ],
 ])('random behaviours detect the bug: %s', ([name, expected]) =>
-  SERVER.with([STORE_BUGS[name]], async (url) => {
+  SERVER.with([BUGS[name]], async (url) => {
     const programs = coordinationPrograms({ server: fileURLToPath(url) });
     let violation: Error | undefined;
     for (let seed = 0; seed < 200 && !violation; seed++)

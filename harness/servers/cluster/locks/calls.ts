@@ -48,6 +48,9 @@ const OPERATIONS = [
   'grant',
 ] as const;
 
+/** An `expireAt` with this time to live has the current time as its deadline. Any other has a distant one. */
+export const DUE_TTL = 1;
+
 /** The key that the holder of a lock writes. It has the same rights as the lock. */
 export const guardedKey = (lock: string): string => `${lock}.data`;
 

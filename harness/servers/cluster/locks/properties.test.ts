@@ -69,6 +69,11 @@ const EXAMPLES = {
     see(bad ? 300 : 110),
   ],
   'expires promptly': (bad) => [SET, call('get', 'a/1', bad ? 300 : 160, { reply: 'v' })],
+  'deadline has passed': (bad) => [
+    SET,
+    call('expireAt', 'a/1', 110, { ttl: 1, reply: true }),
+    call('get', 'a/1', bad ? 115 : 112, { reply: 'v' }),
+  ],
   decreases: (bad) => [{ ...SET, ttl: 900 }, call('ttl', 'a/1', 600, { reply: bad ? 800 : 400 })],
   'order of arrival': (bad) => [
     lock(1, 0, { end: 300, reply: undefined }),
@@ -128,10 +133,10 @@ test.for([
 });
 
 test.for(Object.keys(TIMELINESS))(
-  "a server's pause is an excuse, and its wall clock is none: %s",
+  "a server's pause is an excuse, and its wall clock only for deadlines: %s",
   (name) => {
     const after = (kind) =>
       violatedBy(exampleOf(name)(true), [{ kind, program: 'server1', at: 0 }]);
-    expect([after('pause'), after('jump')]).toEqual([[], [name]]);
+    expect([after('pause'), after('jump')]).toEqual([[], name.includes('deadline') ? [] : [name]]);
   },
 );

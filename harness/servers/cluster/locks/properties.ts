@@ -13,6 +13,7 @@ import {
   type CacheState,
   DENIED,
   DRIFT_PERCENT,
+  DUE_TTL,
   FORGOTTEN,
   GAVE_UP,
   guardedKey,
@@ -287,6 +288,20 @@ export const TIMELINESS: Properties = {
       if (!isExtended && read.start > due && timeline.isCalm(read.client, due))
         yield overdue(read, read.end, [write, read]);
     }
+  },
+  *'a key is gone once its deadline has passed'(timeline) {
+    if (timeline.faults.some(({ kind }) => kind === 'jump' || kind === 'drift')) return;
+    for (const due of timeline.callsOf('expireAt').filter(({ ttl }) => ttl === DUE_TTL))
+      for (const read of timeline.callsOf('get')) {
+        const write = read.key === due.key ? writeOf(timeline, read.key, read.reply) : undefined;
+        if (write === undefined || write.end >= due.start || !hasWritten(due)) continue;
+        const isExtended = timeline
+          .callsOf('expire', 'expireAt', 'persist')
+          .some((other) => other !== due && other.key === due.key && other.end >= due.start);
+        const isLater = read.start >= Math.max(due.end, due.start + 2 * DUE_TTL);
+        if (isLater && !isExtended && timeline.isCalm(read.client, read.end))
+          yield [write, due, read];
+      }
   },
   *'a client that waits sends few packets'(timeline) {
     for (const [client, packets] of timeline.packets) {

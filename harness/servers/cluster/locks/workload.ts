@@ -12,6 +12,7 @@ import { nextId, type ServerScenario } from '../scenario.ts';
 import {
   AREAS,
   DRIFT_PERCENT,
+  DUE_TTL,
   GRANTER,
   IDLE_PREFIX,
   KEYS,
@@ -321,6 +322,8 @@ const KEY_CALL = {
   ttlShare: 0.4,
   /** A key expires at once, among the other calls, after the faults, or long after the burst. */
   ttls: [1, 50, 50, 200, 200, 600, 2_500, 20_000],
+  /** An `expireAt` that draws at most this is due at once. */
+  maxDueTtl: 200,
   /** These values are so long that a small limit omits them from their changes. */
   longShare: 0.3,
   longBytes: 650,
@@ -328,6 +331,9 @@ const KEY_CALL = {
   timeoutShare: 0.1,
   timeouts: [1, 5, 100],
 };
+
+const ttlOf = (op: string, ttl: number): number =>
+  op === 'expireAt' && ttl <= KEY_CALL.maxDueTtl ? DUE_TTL : ttl;
 
 function randomKeyCall(random: Random, keys: readonly string[]) {
   const others = [
@@ -356,7 +362,7 @@ function randomKeyCall(random: Random, keys: readonly string[]) {
     op,
     key: random.pick(keys),
     ...(random.happens(KEY_CALL.longShare) && { bytes: KEY_CALL.longBytes }),
-    ...(isTimed && { ttl: random.pick(KEY_CALL.ttls) }),
+    ...(isTimed && { ttl: ttlOf(op, random.pick(KEY_CALL.ttls)) }),
     ...(random.happens(KEY_CALL.timeoutShare) && { timeout: random.pick(KEY_CALL.timeouts) }),
   };
 }

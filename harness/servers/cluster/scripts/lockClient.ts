@@ -21,7 +21,15 @@ import type { HistoryWriter } from '../../../histories/writer.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { RecordedStore } from '../../../services/rsl/recordedStore.ts';
 import { type DeployedServiceName, RECOVERY_MS, serviceFile } from '../deployments.ts';
-import { FORGOTTEN, GRANTER, guardedKey, KEYS, type LockAction, SETS } from '../locks/calls.ts';
+import {
+  DUE_TTL,
+  FORGOTTEN,
+  GRANTER,
+  guardedKey,
+  KEYS,
+  type LockAction,
+  SETS,
+} from '../locks/calls.ts';
 import { promptMs } from '../locks/timeline.ts';
 import { useCache } from './cacheUser.ts';
 import { CallReporter } from './callReporter.ts';
@@ -177,6 +185,7 @@ class Client {
     const startedAt = performance.now();
     const execute = () => this.#execute(call, value ?? '', signal);
     const reply = await this.#reporter.attempt({ ...call, value }, execute, signal);
+    if (op === 'expireAt' && ttl === DUE_TTL) await this.perform({ op: 'get', key, id });
     if (op !== 'set' || ttl === undefined || ttl > MAX_AWAITED_TTL_MS) return reply;
     const beforeExpiry = startedAt + 0.9 * ttl;
     const afterExpiry = performance.now() + 1.1 * (ttl + promptMs(this.#script));
@@ -208,7 +217,12 @@ class Client {
         return store.compareAndSet(key, await this.#revisionOf(call, signal), value, options);
       case 'expireAt':
         return store.execute(
-          { type: op, key, ttl: ttl ?? 1, deadline: Date.now() + DISTANT_MS },
+          {
+            type: op,
+            key,
+            ttl: ttl ?? 1,
+            deadline: Date.now() + (ttl === DUE_TTL ? 0 : DISTANT_MS),
+          },
           options,
         );
       case 'expire':
