@@ -64,8 +64,8 @@ const CAUGHT_BY_VALIDATION: Readonly<Record<string, Mistake>> = {
   ],
   'a restart keeps all fields': [
     'a restart',
-    'systems/symbolicDescription',
-    '...Object.fromEntries(durable)',
+    'systems/symbolicProgram',
+    '...Object.fromEntries(kept)',
     '...before.fields',
   ],
   'invariants are not checked after a step': [
@@ -99,7 +99,7 @@ const CAUGHT_BY_TESTS: Readonly<Record<string, Mistake>> = {
   'destinations are not checked': [
     'a throw before defer',
     'systems/turn',
-    'not(isOneOf(dst, constants.hosts))',
+    'not(isHost(dst))',
     'false',
   ],
   'every step stutters': [
