@@ -65,8 +65,8 @@ export class ArchivedModules implements ModuleArchive {
     if (exports === undefined) {
       const url = DIST + path;
       this.loaded.add(url);
-      // A bundled package has no file, and the prover reads the file of each script in `dist`.
-      const name = path.endsWith('.js') ? url : path;
+      // A bundled package has no file in `dist` for the prover to read. Its frames must not count as the user's either.
+      const name = path.endsWith('.js') ? url : `node_modules/${path}`;
       const run = this.cache.compile(this.#file.sourceOf(path), name).runInThisContext();
       const meta = { url, resolve: (name: string) => import.meta.resolve(name) };
       exports = run(this.#link, this.#import, meta) as Exports;
