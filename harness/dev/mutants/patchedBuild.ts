@@ -22,6 +22,10 @@ const IMPORT = /((?:^(?:import|export) (?:[^'"=]*from )?|\bimport\()['"])(\.[^'"
 
 export const compiledPath = (file: string): string => file.replace(/\.ts$/, '.js');
 
+/** Makes the commands of a copy of the project load its compiled files. The archive and the bundle would lack a patch. */
+export const startFromFiles = (root: string): void =>
+  writeFileSync(join(root, 'dist/harness/cli.js'), "#!/usr/bin/env node\nimport './main.js';\n");
+
 export class PatchedBuild {
   readonly #folder = mkdtempSync(join(tmpdir(), 'ironfleet-mutants-'));
   readonly #main: string;

@@ -20,7 +20,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { switchesFor } from '../mutants/generatedMutants.ts';
-import { compiledPath } from '../mutants/patchedBuild.ts';
+import { compiledPath, startFromFiles } from '../mutants/patchedBuild.ts';
 import { ROOT } from '../testing/pages.ts';
 import { type RunResult, TIMED_OUT } from './groupTesting.ts';
 import type { Sample } from './sample.ts';
@@ -77,6 +77,7 @@ export class MutatedClone {
       if (LINKED.includes(name)) symlinkSync(from, to);
       else cpSync(from, to, { recursive: true, preserveTimestamps: true });
     }
+    startFromFiles(this.#project);
     // The released programs lie beside the project.
     symlinkSync(join(ROOT, '../shared'), join(this.#folder, 'shared'));
     writeFileSync(this.#recorder, recorderFor(this.#reachedFile));
