@@ -23,7 +23,7 @@ class StatefulSet {
     for (const pod of PODS) {
       copyFileSync(service.privateKeyFile(pod + 1), this.secret(pod));
       // As with a read-only key, the marker cannot be written, even by root.
-      mkdirSync(`${this.secret(pod)}.data.new`);
+      mkdirSync(`${this.secret(pod)}.data.ironfleet-new`);
     }
   }
 

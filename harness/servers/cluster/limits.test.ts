@@ -68,6 +68,7 @@ const NOT_LOWERED = {
   'only makes a counter wrap': 'storage/blockingCalls:MAX_ID',
   'needs more names than a world has': 'network/addresses/sharedLookups:MAX_NAMES',
   'needs more clients than a world has': 'network/connection/handshakeQueue:MAX_BURST',
+  'needs more overdue keys than a scenario has': 'store/deadlineHold:MAX_KEYS_BYTES',
   'needs a slow link': `
     network/flow/connectionFlow:MAX_SIGNAL_BACKLOG_BYTES network/flow/sendWindow:MAX_WINDOW_BYTES
     network/flow/socketWriter:MAX_SLICE_BYTES sht/moving:MAX_BYTES_IN_FLIGHT sht/host:LONG_ANSWER_BYTES`,
