@@ -203,7 +203,7 @@ export function withUndo(service: ServiceClass): ServiceClass<UndoingService> {
   const userState = (state: Uint8Array): Uint8Array =>
     beginsWithSwitch(state) ? state.subarray(SWITCH_BYTES.length) : state;
   const heap: Heap = {};
-  const makeRoom = (): void => {
+  const unloadIfCrowded = (): void => {
     const isCrowded = getHeapStatistics().used_heap_size > CROWDED_SHARE * memoryOfProcess().heap;
     if (isCrowded) heap.user?.unload();
   };
@@ -211,17 +211,17 @@ export function withUndo(service: ServiceClass): ServiceClass<UndoingService> {
     serviceName: service.serviceName,
     initialize: () => new UndoingService(service, service.initialize(), false, heap),
     deserialize(state) {
-      makeRoom();
+      unloadIfCrowded();
       const app = service.deserialize(userState(state));
       return new UndoingService(service, app, beginsWithSwitch(state), heap);
     },
     *deserializeInSteps(state) {
-      makeRoom();
+      unloadIfCrowded();
       const app = yield* deserializeInSteps(service, userState(state));
       return new UndoingService(service, app, beginsWithSwitch(state), heap);
     },
     restore(chunks) {
-      makeRoom();
+      unloadIfCrowded();
       const { isSwitched, own } = splitSnapshot(chunks[Symbol.iterator]());
       const app = restoreFrom(service, { [Symbol.iterator]: () => own });
       return new UndoingService(service, app, isSwitched, heap);
