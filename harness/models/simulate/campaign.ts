@@ -37,7 +37,7 @@ import { withPurityCheck } from './pureBehaviours.ts';
 
 /** A default campaign tries this many behaviours for a rare coverage goal. */
 const DEFAULT_RUNS = 2_000;
-/** Rarer bugs than one in this many behaviours are cheaper to find by the deep search. */
+/** The deep search finds rarer bugs of a protocol at less cost. Those of an implementation may need `--runs`. */
 const ENOUGH_RUNS = 600;
 
 /** A configuration of a described system. */
