@@ -48,7 +48,7 @@ interface Effort {
   readonly runs: number;
   /** The length of one repetition under load. */
   readonly times: LoadTimes;
-  /** The load that a campaign gets before the first repetition, so that V8 has compiled its code. */
+  /** The load that a checker gets before the first repetition, so that V8 has compiled its code. */
   readonly warmUp: LoadTimes;
   /** Servers instead warm up in windows of this length, until their rate is steady. */
   readonly windowMs: number;

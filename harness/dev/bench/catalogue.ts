@@ -3,7 +3,6 @@
 import { type Benchmark, FULL, type Page } from './benchmark.ts';
 import { PLANTED_BUGS } from './bugs.ts';
 import { BURST } from './burst.ts';
-import { CAMPAIGNS } from './campaigns.ts';
 import { BESIDE_QUINT, COMMANDS } from './commands.ts';
 import { COMPARED_STATE } from './comparedState.ts';
 import { DEAD_CONNECTION } from './deadConnection.ts';
@@ -19,15 +18,11 @@ import { EXPLORER } from './explorers.ts';
 import { FAILED_CALLS } from './failedCalls.ts';
 import { HISTORIES } from './histories.ts';
 import { FAILOVER } from './leaderLoss.ts';
-import { LOCK } from './lockServers.ts';
 import { OVERLOAD } from './overload.ts';
 import { PARTITIONS } from './partitions.ts';
-import { PROGRAMS } from './programs.ts';
 import { INFERRED_PROOFS, PROOFS } from './proofs.ts';
 import { REDIS_PORT } from './resp.ts';
 import { ROLLING_RESTART } from './rollingRestart.ts';
-import { WRITES_IN_MEMORY } from './rsl.ts';
-import { HASH_TABLE } from './sht.ts';
 import { LONG_TRACES, TRACES } from './traces.ts';
 import { TRANSFER } from './transfer.ts';
 import { VIEWSTAMPED } from './viewstamped.ts';
@@ -76,19 +71,13 @@ export const RESULT_PAGE: Page = {
     },
     { heading: 'The hash table as deployed', benchmarks: [DEPLOYED_HASH_TABLE] },
     {
-      heading: "The original's services, in memory",
-      benchmarks: [LOCK, WRITES_IN_MEMORY, HASH_TABLE],
-    },
-    {
       heading: 'Checks',
       benchmarks: [
         COMMANDS,
         BESIDE_QUINT,
-        CAMPAIGNS,
         PLANTED_BUGS,
         DEEP_BUGS,
         INFERRED_PROOFS,
-        PROGRAMS,
         EXPLORER,
         HISTORIES,
         TRACES,

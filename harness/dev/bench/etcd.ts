@@ -1,24 +1,16 @@
 /**
  * # etcd as a baseline
  *
- * Runs three members of etcd on loopback. `h2load` sends gRPC requests to the leader, with one connection per
- * client and one request in flight on each. Values have the same size as in our benchmarks.
+ * Runs three members of etcd on loopback.
  */
-import { execFile, spawn } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import { freePorts } from '../testing/serverProcess.ts';
-import type { LoadTimes } from './benchmark.ts';
-import { field, grpcMessage } from './etcdClient.ts';
 import type { NetworkHost } from './shapedNetwork.ts';
 
 const MEMBERS = 3;
 const ELECTION_TIMEOUT_MS = 20_000;
-
-/** Runs puts, and returns how many succeeded per second. */
-type EtcdLoad = (clients: number, times: LoadTimes) => Promise<number>;
 
 interface EtcdSettings {
   readonly scheme?: 'http' | 'https';
@@ -78,30 +70,6 @@ export async function startEtcdCluster(folder: string, settings?: Omit<EtcdSetti
   const clientUrls = members.map(({ url }) => url);
   const pids = members.map(({ child }) => child.pid ?? 0);
   return { target: { leader: await waitForLeader(clientUrls), pids }, members };
-}
-
-/** Starts a cluster, and returns a function that runs `h2load` against it. */
-export async function startEtcd(folder: string, valueBytes: number): Promise<EtcdLoad> {
-  const { target } = await startEtcdCluster(folder);
-  const data = join(folder, 'put');
-  const put = [field(1, Buffer.from('aaa')), field(2, Buffer.alloc(valueBytes, 'a'))];
-  writeFileSync(data, grpcMessage(put));
-  return async (clients, { warmUpMs, measuredMs }) => {
-    const { stdout } = await promisify(execFile)('h2load', [
-      `--clients=${clients}`,
-      '--max-concurrent-streams=1',
-      `--duration=${measuredMs}ms`,
-      `--warm-up-time=${warmUpMs}ms`,
-      `--data=${data}`,
-      '--header=content-type: application/grpc',
-      '--header=te: trailers',
-      `${target.leader}/etcdserverpb.KV/Put`,
-    ]);
-    const failed = /status codes: .* (\d+) 5xx/.exec(stdout)?.[1];
-    const rate = /finished in .*, ([\d.]+) req\/s/.exec(stdout)?.[1];
-    if (rate === undefined || failed !== '0') throw new Error(`h2load did not succeed: ${stdout}`);
-    return Number(rate);
-  };
 }
 
 /** Returns the leader's URL. */

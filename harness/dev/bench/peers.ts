@@ -18,7 +18,6 @@ const recentEtcdVersion = async () => {
 const PEERS = {
   etcd: { ...ETCD, version: recentEtcdVersion },
   etcdctl: program('etcd-client', 'etcdctl', 'version'),
-  h2load: program('nghttp2-client', 'h2load'),
   Redis: program('redis-server', 'redis-server'),
   'redis-benchmark': program('redis-tools', 'redis-benchmark'),
   PostgreSQL: program('postgresql', 'psql'),

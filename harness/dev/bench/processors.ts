@@ -14,15 +14,7 @@ import { isInstalled } from './machine.ts';
 export const SERVER_PROCESSOR = 0;
 export const LOAD_PROCESSOR = 1;
 
-const processors = availableParallelism();
-
-const canPin = processors > 1 && isInstalled('taskset');
-
-/** Assigns processors to servers round-robin, skipping the load generator's. */
-export function serverProcessor(index: number): number {
-  const slot = index % (processors - 1);
-  return slot < LOAD_PROCESSOR ? slot : slot + 1;
-}
+const canPin = availableParallelism() > 1 && isInstalled('taskset');
 
 /** Returns the command prefix that pins a process, or an empty one if pinning is unavailable. */
 export const pinPrefix = (processor: number): readonly string[] =>

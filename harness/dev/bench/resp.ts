@@ -42,7 +42,7 @@ async function measurePipelines(options: BenchOptions): Promise<Table> {
     isDurable: true,
     optionsOf: (number) => [`resp=${ports[number - 1]}`],
   });
-  const redis = await startRedis({ isDurable: true });
+  const redis = await startRedis();
   const { ours, peer } = await alternate(
     {
       ours: await startPipelines(ports[0] ?? 0, options),
@@ -68,7 +68,7 @@ export const REDIS_PORT: Benchmark = {
       optionsOf: (number) => [`resp=${ports[number - 1]}`],
     });
     const [port = 0] = ports;
-    const redis = { type: 'redis', port, pids: target.pids } as const;
+    const redis = { port, pids: target.pids };
 
     const load = await startSets(target, CLIENTS, options);
     const rows: Row[] = [];

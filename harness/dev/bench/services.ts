@@ -3,15 +3,12 @@ import { join } from 'node:path';
 import type { ServerProcess } from '../testing/serverProcess.ts';
 import { type ServiceType, TestService } from '../testing/servers/testService.ts';
 import { newFolder } from './machine.ts';
-import { pinPrefix, serverProcessor } from './processors.ts';
 
 export interface ServiceSettings extends NonNullable<Parameters<typeof TestService.create>[2]> {
   /** The number of servers to start now. Defaults to all. */
   readonly started?: number;
   readonly isDurable?: boolean;
-  /** Whether each server is pinned to a processor. */
-  readonly isPinned?: boolean;
-  /** Returns a wrapper command for a server, unless it is pinned. */
+  /** Returns a wrapper command for a server. */
   readonly prefixOf?: (number: number) => readonly string[];
   /** Returns extra options for a server. Servers are numbered from 1. */
   readonly optionsOf?: (number: number, service: TestService) => readonly string[];
@@ -20,15 +17,13 @@ export interface ServiceSettings extends NonNullable<Parameters<typeof TestServi
 /** Starts a service, by default three servers without TLS, and waits until they are ready. */
 export async function startService(type: ServiceType, settings: ServiceSettings = {}) {
   const service = await TestService.create(type, newFolder(), { useSsl: false, ...settings });
-  const { started = service.count, isDurable, isPinned, optionsOf = () => [] } = settings;
+  const { started = service.count, isDurable, optionsOf = () => [] } = settings;
   const { serviceFile } = service;
   const dataOf = (number: number): string => join(service.directory, `data${number}`);
   const start = async (number: number, file = serviceFile): Promise<ServerProcess> => {
     const data = isDurable ? [`data=${dataOf(number)}`] : [];
     const server = service.start(number, [...data, ...optionsOf(number, service)], {
-      prefix: isPinned
-        ? pinPrefix(serverProcessor(number - 1))
-        : (settings.prefixOf?.(number) ?? []),
+      prefix: settings.prefixOf?.(number) ?? [],
       serviceFile: file,
     });
     await server.printed('[[READY]]');
@@ -43,7 +38,7 @@ export async function startService(type: ServiceType, settings: ServiceSettings 
     servers,
     start,
     /** The target to pass to `startLoad`. */
-    target: { type: type === 'IronSHT' ? 'sht' : 'kv', serviceFile, pids } as const,
+    target: { serviceFile, pids },
     stop: (signal?: 'SIGKILL') => Promise.all(servers.map((server) => server.stop(signal))),
   };
 }

@@ -1,71 +1,49 @@
 /**
- * # A lean load generator for key-value stores
+ * # A lean load generator for the replicated key-value stores
  *
- * One process runs the clients of the hash table, the replicated key-value store, Redis or a bare echo. Only the
- * message encoding differs. A client has a connection to each server and a fixed total of requests in flight. Each
- * request is for a random key and goes to the server that owns it. Requests issued together are sent in one write.
+ * One process runs all clients. Each has a connection to the leader and a fixed number of sets in flight, all of one key.
  *
  * The loop of `commands/load` has a promise, a clock reading and a histogram entry for each request. With many requests
  * in flight that takes more CPU time than a server does, so this generator only counts replies.
  *
- * The process lives as long as the benchmark, so that its code is warm. Idle clients stay connected.
+ * The process lives as long as the benchmark, so that its code is warm.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import type { BenchOptions } from './benchmark.ts';
-import type { RequestSpec } from './loadCodecs.ts';
+import type { BenchOptions, LoadTimes } from './benchmark.ts';
 import type { Throughput } from './stats.ts';
 import { warmUntilSteady } from './warmUp.ts';
 
 const PROGRAM = fileURLToPath(new URL('./storeLoadProcess.js', import.meta.url));
 
 /** The servers to load, and the pids whose CPU time is measured. */
-export type BenchTarget = { readonly pids: readonly number[] } & (
-  | { readonly type: 'redis'; readonly port: number }
-  | {
-      readonly type: 'echo';
-      readonly port: number;
-      readonly useTls: boolean;
-      /** The size of requests and replies. */
-      readonly frameBytes: number;
-    }
-  | {
-      /** A hash table's keys are spread over all its hosts. Store requests go to the first server, the leader. */
-      readonly type: 'sht' | 'kv';
-      readonly serviceFile: string;
-    }
-);
+export interface BenchTarget {
+  readonly serviceFile: string;
+  readonly pids: readonly number[];
+}
 
 export interface LoadProcessSettings {
   readonly target: BenchTarget;
-  /** The number of keys. */
-  readonly keys: number;
-  /** The maximum number of clients. */
   readonly clients: number;
 }
 
-export interface BenchWorkload extends RequestSpec {
-  readonly clients: number;
+export interface BenchWorkload extends LoadTimes {
+  readonly valueBytes: number;
   /** How many requests of each client are in flight. */
   readonly inFlight: number;
-  readonly warmUpMs: number;
-  readonly measuredMs: number;
 }
 
 /**
  * Connects the clients. Returns a function that runs one measurement, with optional overrides of `workload`. The CPU
- * shares are those of the servers, then of the load generator. `prefix` is a wrapper command, such as `taskset`.
+ * shares are those of the servers, then of the load generator.
  */
 export async function startLoad(
   target: BenchTarget,
-  workload: BenchWorkload,
-  keys = 1,
-  prefix: readonly string[] = [],
+  { clients, ...workload }: BenchWorkload & { readonly clients: number },
 ): Promise<(overrides?: Partial<BenchWorkload>) => Promise<Throughput>> {
-  const settings: LoadProcessSettings = { target, keys, clients: workload.clients };
-  const [execPath = '', ...execArgv] = [...prefix, process.execPath];
-  const load = fork(PROGRAM, [JSON.stringify(settings)], { execPath, execArgv });
+  const settings: LoadProcessSettings = { target, clients };
+  const load = fork(PROGRAM, [JSON.stringify(settings)], { execArgv: [] });
   const exited = once(load, 'exit').then(([code]) => {
     throw new Error(`the load generator exited with ${code}`);
   });
@@ -79,7 +57,7 @@ export async function startLoad(
 }
 
 /** A workload of sequential set requests. */
-export const SETS = { operation: 'set', valueBytes: 100, inFlight: 1 } as const;
+export const SETS = { valueBytes: 100, inFlight: 1 } as const;
 
 /** Starts a load of sets, and warms up both the servers and the load generator. */
 export async function startSets(target: BenchTarget, clients: number, options: BenchOptions) {

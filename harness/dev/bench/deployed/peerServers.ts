@@ -157,7 +157,7 @@ export async function deployRedis(): Promise<Deployment> {
   const tls = tlsOptionsOf(certificate);
   const folder = newFolder();
   const [port = 0] = await freePorts(1);
-  const args = redisArguments(folder, port, true, certificate);
+  const args = redisArguments(folder, port, certificate);
   const tryConnect = async (): Promise<Redis | undefined> => {
     const redis = new Redis(port, HOST, {
       tls,
