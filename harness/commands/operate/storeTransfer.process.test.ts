@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { StoreClient } from '../../../impl/store/client/storeClient.ts';
 import { ChangesForgottenError } from '../../../impl/store/client/storeWatch.ts';
+import { STORED } from '../../dev/stored/services.ts';
 import { CLI } from '../../dev/testing/serverProcess.ts';
 import { ironfleet } from '../../dev/testing/servers/commandLine.ts';
 import { RedisServer } from '../../dev/testing/servers/redisServer.ts';
@@ -332,4 +333,13 @@ test('exports more keys than its heap holds, and leaves no temporary file', {
     readFileSync(file, 'utf8').includes(toLines([...entries, { end: true, keys: 150_000 }])),
   ).toBe(true);
   expect(readdirSync(folder)).toEqual(['keys.jsonl']);
+});
+
+test('imports an export of 0.9.0', async () => {
+  const { stdout } = await kv('import', join(STORED, 'export-0.9.0', 'keys.jsonl'));
+  expect(stdout).toContain('Imported 3 keys');
+  expect([...(await exported('größe')), ...(await exported('session'))]).toEqual([
+    { key: 'größe', value: '♥' },
+    { key: 'session', value: 'open', ttlMs: ABOUT_A_DAY },
+  ]);
 });

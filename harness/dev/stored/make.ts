@@ -37,6 +37,7 @@ import { DurableStore } from '../../../impl/storage/durableStore.ts';
 import { makeFolder } from '../../../impl/storage/makeFolder.ts';
 import { StoreClient } from '../../../impl/store/client/storeClient.ts';
 import { StoreRequests } from '../../../impl/store/client/storeRequests.ts';
+import type { StoreValue, Transaction } from '../../../impl/store/machine/storeMessages.ts';
 import { StoreUsers } from '../../../impl/store/users.ts';
 import { until } from '../testing/servers/transports.ts';
 import {
@@ -168,6 +169,45 @@ const WORKLOADS: Readonly<Record<StoredServiceName, (serviceFile: string) => Pro
     await until(areCheckpointed);
     store.close();
   },
+  async revisions(serviceFile) {
+    const store = await StoreClient.connect(serviceFile);
+    const requests = new StoreRequests(store.client);
+    const setUntil = (key: string, deadline: number) =>
+      [
+        { type: 'set', key, value: '' },
+        { type: 'expireAt', key, ttl: 3_600_000, deadline },
+      ] as const;
+    const commit = (operations: Transaction['operations']) =>
+      requests.expect('committed', {
+        type: 'transaction',
+        conditions: [],
+        operations,
+        otherwise: [],
+      });
+    await commit(setUntil('lasting', Date.UTC(2200, 0)));
+    await commit(['old/a', 'old/b', 'kept'].map((key) => ({ type: 'set', key, value: 'first' })));
+    // A tick expires only some of these keys, in their order. So a server has the last one expired first if a client waits for it.
+    const deadline = Date.now() + 500;
+    await commit(Array.from({ length: 510 }, (_, key) => setUntil(`${key}`, deadline)).flat());
+    while (Date.now() <= deadline + 100) await store.get('99');
+    const { revision } = (await store.read('kept')) as StoreValue;
+    for (const value of ['second', 'too late']) {
+      const conditions = [{ type: 'revision', key: 'kept', revision }] as const;
+      await store.transaction({ conditions, operations: [{ type: 'set', key: 'kept', value }] });
+    }
+    const watched = {
+      ...(await requests.expect('stamp', { type: 'revisionOf', key: 'kept' })),
+      key: 'kept',
+    };
+    await requests.ask({
+      type: 'batch',
+      watched: [{ ...watched, type: 'untouched' }],
+      requests: [{ type: 'deletePrefix', prefix: 'old/' }],
+    });
+    for (let key = 0; key < 20; key++) await store.set(`key${key % 12}`, `value ${key}`);
+    await until(areCheckpointed);
+    store.close();
+  },
   async members(serviceFile) {
     const client = await CounterClient.connect(serviceFile);
     await client.increment();
@@ -248,6 +288,9 @@ async function generateFixture(name: StoredServiceName, target: string): Promise
   await servers.stop();
   makeFolder(target);
   if (name === 'store') cpSync(join(workFolder, keyFileOf('ann')), join(target, 'ann.private.txt'));
+  const clientKey = `Stored.${type}.client.private.txt`;
+  if (existsSync(join(workFolder, clientKey)))
+    cpSync(join(workFolder, clientKey), join(target, clientKey));
   for (const [index, server] of SERVERS.entries()) {
     const files = filesOf(workFolder, server);
     const targetFiles = filesOf(target, server);

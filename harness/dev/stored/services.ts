@@ -8,7 +8,7 @@
  *
  *     npm run stored harness/dev/stored/format7-0.8.0 forgetting undo store
  *
- * A folder whose name ends in a version has the data, the traces or the corpus of that release.
+ * A folder whose name ends in a version has the data, the traces, the corpus or an export of that release.
  */
 
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
@@ -133,6 +133,8 @@ export const STORED_SERVICES = {
   queues: replicas(StoreService),
   /** A store of version 5, with calls that share a request in its log. */
   merged: replicas(StoreService),
+  /** A store of version 6, with revisions of keys, commits and deadlines in its snapshot and in its log. */
+  revisions: replicas(StoreService),
   /** With an administrator, who has changed the members. */
   members: replicas(CounterService),
   sht: defineService<ShtHost>({

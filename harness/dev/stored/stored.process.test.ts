@@ -90,6 +90,21 @@ test('a store recovers the writes that shared a request', () =>
     store.close();
   }));
 
+test('a store recovers the revisions of keys, its commits and its deadlines', () =>
+  withServers('revisions', async ({ serviceFile }) => {
+    const store = await StoreClient.connect(serviceFile);
+    const { value, revision } = await store.read('kept');
+    expect([`${value}`, revision, await store.get('old/a')]).toEqual(['second', 1025, undefined]);
+    const commits = store.watchTransactions({ prefix: 'old/', since: 0 });
+    for (const type of ['set', 'deleted'])
+      expect((await commits.next()).value.changes).toMatchObject([{ type }, { type }]);
+    // Its key was expired ahead of the others that the first tick had left.
+    const expired = await store.watch({ since: 1014 }).next();
+    expect(expired.value).toMatchObject({ type: 'expired', key: Buffer.from('99') });
+    expect((await store.ttl('lasting')) / 3_600_000).toBeCloseTo(1, 1);
+    store.close();
+  }));
+
 test('a hash table recovers its values, including those being moved', () =>
   withServers('sht', async ({ serviceFile }) => {
     const client = await ShtClient.connect(serviceFile);

@@ -27,7 +27,8 @@ export interface ProcessResult {
 /** Runs `ironfleet` to completion. */
 export const ironfleet = (...args: readonly string[]): Promise<ProcessResult> =>
   new Promise((resolve) => {
-    const child = execFile(process.execPath, [CLI, ...args], (_error, stdout, stderr) => {
+    const options = { maxBuffer: Number.POSITIVE_INFINITY };
+    const child = execFile(process.execPath, [CLI, ...args], options, (_error, stdout, stderr) => {
       resolve({ code: child.exitCode ?? child.signalCode ?? 'nothing', stdout, stderr });
     });
   });
