@@ -35,9 +35,9 @@ import { SystemInstance, specifiesOnlyPackets } from './instance.ts';
 import { configGoalsOf, emptyHandlersOf, namedGoalsOf } from './namedGoals.ts';
 import { withPurityCheck } from './pureBehaviours.ts';
 
-/** A default campaign tries this many behaviours for a rare coverage goal. */
+/** A default campaign tries this many behaviours for a rare coverage goal, or a rare bug of an implementation. */
 const DEFAULT_RUNS = 2_000;
-/** The deep search finds rarer bugs of a protocol at less cost. Those of an implementation may need `--runs`. */
+/** The deep search finds rarer bugs of a protocol at less cost. */
 const ENOUGH_RUNS = 600;
 
 /** A configuration of a described system. */
@@ -76,7 +76,7 @@ export function campaignOf(
     name: system.name,
     level,
     runs: DEFAULT_RUNS,
-    enoughRuns: ENOUGH_RUNS,
+    ...(level === 'protocol' && { enoughRuns: ENOUGH_RUNS }),
     specifiesOnlyPackets: specifiesOnlyPackets(system),
     settings: settingOptionsOf(system),
     optionErrors: (options) => optionErrorsOf(system, options),

@@ -81,3 +81,17 @@ test('a default campaign is longer only if it has missed a goal', () => {
   expect(stderr).toContain('Running 1,400 more behaviours, for what is unchecked: wins');
   expect([status, stdout]).toEqual([0, expect.stringContaining('of 2,000 behaviours')]);
 });
+
+test('a default campaign of an implementation is never shortened', () => {
+  const idle = `import { defineSystem } from 'ironfleet/harness';
+    export default defineSystem({ name: 'idle', hosts: [1], messages: {}, initial: () => ({ isOdd: false }),
+      actions: { tick: { after: 0, do: ({ state, update }) => update({ isOdd: !state.isOdd }) } },
+      invariants: { valid: ({ hosts }) => hosts[0].state.isOdd !== undefined },
+      implementation: {
+        create: () => ({ isOdd: false, act() { this.isOdd = !this.isOdd; return 'tick'; } }),
+        state: ({ isOdd }) => ({ isOdd }) } });`;
+  expect(campaign(idle, '--steps 5', '--seed 1').stdout).toContain('of 2,000 behaviours');
+  expect(campaign(idle, '--steps 5 --level protocol', '--seed 1').stdout).toContain(
+    'of 600 behaviours',
+  );
+});
