@@ -187,7 +187,7 @@ describe('a data folder', () => {
     ['exclusively', 0x1000_0000],
   ])('serves and restarts while a scanner keeps opening its files %s', async (_, flags) => {
     await (await ready(start(windows, 'trace=t'))).stop('SIGKILL');
-    writeFileSync(join(project, 'd/manifest.new'), 'left by a crash');
+    writeFileSync(join(project, 'd/manifest.ironfleet-new'), 'left by a crash');
     const scanner = `setInterval(() => {
         for (const file of [...fs.readdirSync('.'), ...fs.readdirSync('d').map((name) => 'd/' + name)]) {
           if (/^(?:d.|Test|t$)/.test(file))
