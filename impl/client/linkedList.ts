@@ -41,20 +41,17 @@ export class LinkedList<Item> {
 
   /** Appends an item. */
   add(item: Item): ListNode<Item> {
-    const node = new ListNode(item, this.#last);
-    if (this.#last === undefined) this.#first = node;
-    else this.#last.after = node;
-    this.#last = node;
-    this.#length++;
-    return node;
+    return this.addAfter(this.#last, item);
   }
 
-  addFirst(item: Item): ListNode<Item> {
-    const node = new ListNode(item, undefined);
-    node.after = this.#first;
-    if (this.#first === undefined) this.#last = node;
-    else this.#first.before = node;
-    this.#first = node;
+  /** Inserts an item after a listed node, or else at the front. */
+  addAfter(previous: ListNode<Item> | undefined, item: Item): ListNode<Item> {
+    const node = new ListNode(item, previous);
+    node.after = previous === undefined ? this.#first : previous.after;
+    if (previous === undefined) this.#first = node;
+    else previous.after = node;
+    if (node.after === undefined) this.#last = node;
+    else node.after.before = node;
     this.#length++;
     return node;
   }

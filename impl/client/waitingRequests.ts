@@ -39,6 +39,7 @@ export class WaitingRequests<Request extends Waiting<Request>> {
   readonly #queue = new LinkedList<Request>();
   readonly #shed = new Set<Request>();
   readonly #window = new CongestionWindow();
+  #lastUrgent: ListNode<Request> | undefined;
   /** The expected time from sending a request to its reply, while the service is overloaded. Otherwise 0. */
   #replyMs = 0;
   #repliedAt = Number.NEGATIVE_INFINITY;
@@ -71,7 +72,15 @@ export class WaitingRequests<Request extends Waiting<Request>> {
   }
 
   addFirst(request: Request): void {
-    request.entry = this.#queue.addFirst(request);
+    request.entry = this.#queue.addAfter(undefined, request);
+  }
+
+  /** Adds a request ahead of the others, but behind the previous urgent one. */
+  addUrgent(request: Request): void {
+    if (this.length === 0) this.#replyMs = 0;
+    const previous = this.#lastUrgent?.isListed ? this.#lastUrgent : undefined;
+    request.entry = this.#queue.addAfter(previous, request);
+    this.#lastUrgent = request.entry;
   }
 
   delete(request: Request): void {

@@ -327,6 +327,28 @@ test('store clients on one connection share requests', async () => {
   expect([(await results).map(String), log()]).toEqual([['1', '1'], ['each2']]);
 });
 
+test('urgent calls overtake the waiting ones, in their own order', () => {
+  const { call, timers, outcomes } = setUp();
+  for (const isUrgent of [false, false, true, true, false, true])
+    call(ADD, { merging: { merger: STORE_MERGER, isUrgent } });
+  timers.pass(50);
+  expect(outcomes).toEqual([4, 5, 1, 2, 6, 3].map(sum));
+});
+
+test("a lock outlasts a burst of its own client's writes", async () => {
+  const { client, timers } = setUp(newStore(), { inFlightBytes: 1000 });
+  const store = new StoreClient(client);
+  const taken = store.lock('lock', { ttl: 2000 });
+  await passTurns(timers, 100);
+  const lock = await taken;
+  const burst = Promise.all(times(400, 'x'.repeat(1000)).map((value) => store.set('a', value)));
+  await passTurns(timers, 2500);
+  expect([lock.isHeld, client.waiting > 0]).toEqual([true, true]);
+  await passTurns(timers, 2500);
+  await burst;
+  client.close();
+});
+
 const key = fc.constantFrom('a', 'b');
 const operation = fc.oneof(
   fc.record({ type: fc.constantFrom('get', 'get', 'delete', 'length'), key }),

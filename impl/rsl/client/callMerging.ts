@@ -41,7 +41,9 @@ export interface Merging {
   /** Calls keep their order only within a stream. By default, all calls of a client are one stream. */
   readonly stream?: object;
   /** True if the call need not keep its order, and its caller repeats it after a `FateUnknownError`. */
-  readonly isIdempotent?: boolean;
+  readonly isIdempotent?: boolean | undefined;
+  /** True if the call overtakes those that wait, as the renewal of a lock must in a burst. */
+  readonly isUrgent?: boolean | undefined;
 }
 
 export interface QueuedCall
@@ -182,7 +184,8 @@ export class MergingQueue {
       entry: undefined,
     };
     if (this.isEmpty) this.#firstReadsLeft = FIRST_READS;
-    this.#waiting.add(call);
+    if (options.isUrgent) this.#waiting.addUrgent(call);
+    else this.#waiting.add(call);
     this.#alarm.set(deadline);
     this.#sending.schedule();
     return call;

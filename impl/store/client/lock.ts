@@ -313,7 +313,7 @@ export class StoreLock {
       if (!this.isHeld) return;
       RENEWED.hit();
       try {
-        const options = { timeout: this.#remainingMs, signal, isIdempotent: true };
+        const options = { timeout: this.#remainingMs, signal, isIdempotent: true, isUrgent: true };
         const { holds } = await this.#claim('renew', options);
         if (!holds) this.#markLost(KEY_LOST);
       } catch (error) {
