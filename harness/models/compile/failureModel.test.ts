@@ -10,6 +10,7 @@ import { fullClaim } from '../../induction/induction.ts';
 import { search } from '../../induction/search.ts';
 import { defineSystem } from '../defineSystem.ts';
 import { campaignAt, type System } from '../system.ts';
+import { downSetsOf } from './failureModel.ts';
 
 const restricted = rebooting({ faults: { mayCrash: OTHERS_ARE_UP, restarts: 2 } });
 const neverCrashing = rebooting({ faults: { mayCrash: () => false } });
@@ -185,4 +186,10 @@ test.each([
 test('a condition that returns no boolean is an error, and does not forbid the crash', () => {
   const system = rebooting({ faults: { mayCrash: (() => undefined) as never } });
   expect(() => batch(system)).toThrow('`faults.mayCrash`: it returns');
+});
+
+test('a role that `staysDown` omits stays up, even if it is named like a method of every object', () => {
+  const configuration = { hosts: ['a', 'b'], roles: { valueOf: ['a'], backup: ['b'] } };
+  const { allows } = downSetsOf({ faults: { staysDown: { backup: 1 } } }, configuration);
+  expect([allows([0]), allows([1])]).toEqual([false, true]);
 });

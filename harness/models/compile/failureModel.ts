@@ -14,6 +14,7 @@ import { UsageError } from '../../../impl/support/usageError.ts';
 import type { Protocol } from '../../../protocol/framework/action.ts';
 import { HandlerError } from '../../../protocol/framework/described/handlerArguments.ts';
 import type { HandlerHostState } from '../../../protocol/framework/described/handlerRunner.ts';
+import { entryOf } from '../../../protocol/framework/described/names.ts';
 import {
   type AnySnapshot,
   snapshotOf,
@@ -83,7 +84,7 @@ export function downSetsOf(
   if (typeof staysDown !== 'object') return upTo(countOf(staysDown, hosts.length));
   const limits = Object.entries(roles).map(([role, names]) => ({
     names,
-    max: countOf(staysDown[role] ?? 0, names.length),
+    max: countOf(entryOf(staysDown, role) ?? 0, names.length),
   }));
   return upTo(
     limits.reduce((sum, { max }) => sum + max, 0),
