@@ -57,3 +57,10 @@ test.each(COMPARED_EXAMPLES)('all tools agree on the example %s', async (name) =
   for (const seed of SEEDS_OF_EXAMPLES)
     expect((await composeExample(name, seed)).disagreement).toBeUndefined();
 });
+
+test.each([
+  ['a violating restart is replayed in the stepper', 'provedFencing', 3208837],
+  ['a scenario omits the initial choices of hosts that shrinking has removed', 'chain', 3208835],
+])('%s', async (_, name, seed) => {
+  expect((await composeExample(name, seed)).disagreement).toBeUndefined();
+});

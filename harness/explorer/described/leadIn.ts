@@ -21,7 +21,7 @@ export interface TakenStep {
   readonly host: number;
   readonly action: string;
   readonly packet: Packet<unknown> | undefined;
-  /** The host's state afterwards. */
+  /** The host's state afterwards. The record of a violating restart has none. */
   readonly state?: unknown;
   readonly sends: readonly Packet<unknown>[];
   readonly chose?: readonly unknown[] | undefined;
@@ -72,13 +72,13 @@ function nextStep(
   if (action === TICK) return [undefined, true];
   const [sent] = sends;
   if (host < 0 && sent) return [model.clientStep(s, sent as Packet<AnyMessage>), true];
-  const { state } = wanted.state as HandlerHostState;
+  const { state } = (wanted.state ?? {}) as Partial<HandlerHostState>;
   const matching = steps.filter(
     ({ label }) =>
       label.before.place === host
       && label.action === action
       && equal(label.packet?.value, packet && plain(packet))
-      && equal(label.after.value.state, state)
+      && (state === undefined || equal(label.after.value.state, state))
       && equal(
         label.sends.map(({ value }) => value),
         sends.map(plain),

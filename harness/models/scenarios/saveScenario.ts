@@ -8,6 +8,8 @@ import { replaySchedule, type Schedule } from '../../campaign/behaviour/schedule
 import type { HealPlan } from '../../simulator/faults/plan.ts';
 import type { Level } from '../../simulator/simulatedLevel.ts';
 import type { CompiledSystem } from '../compile/compiledSystem.ts';
+import { InitialStates } from '../compile/initialStates.ts';
+import { configurationOf } from '../compile/roles.ts';
 import { decodePacket } from './follower.ts';
 import { showAll } from './literals.ts';
 import { instanceOf, runScenario, type ScenarioConfig } from './runScenario.ts';
@@ -54,9 +56,12 @@ export function scenarioText(system: CompiledSystem, saved: SavedBehaviour): str
 
 function headerOf(system: CompiledSystem, { config, level, module }: SavedBehaviour): string[] {
   const { hosts, settings, initial = {} } = config as ScenarioConfig;
-  const choices = Object.entries(initial).map(
-    ([host, values]) => `${formatName(host)}(${values.map(showAll).join(', ')})`,
-  );
+  // A shrunk configuration may still have the choices of hosts that it has lost.
+  const states = new InitialStates(system, configurationOf(system, hosts, settings));
+  const { chosen } = states.withIndices(states.indicesOf(initial));
+  const choices = Object.entries(chosen)
+    .filter(([host]) => Object.hasOwn(initial, host))
+    .map(([host, values]) => `${formatName(host)}(${values.map(showAll).join(', ')})`);
   return Object.entries({
     system: module.includes('#') ? JSON.stringify(module) : module,
     level: system.implementation && level === 'protocol' ? level : '',
