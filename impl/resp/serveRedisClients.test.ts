@@ -46,7 +46,7 @@ async function serve(service = {}, forgottenEvents = () => [], isCompatible = fa
       transport,
       me,
       () => {},
-      isCompatible ? undefined : { forgottenEvents },
+      isCompatible ? undefined : { forgottenEvents, hasPasswords: () => false },
     ),
   );
   const client = dial();
@@ -67,6 +67,15 @@ test('with compatible=true, a store has no times to live, so SET need not keep o
 
 test('in a service with users, clients log in', async () => {
   expect((await serve({ clients: [] })).server.logins).toBeDefined();
+});
+
+test.for([
+  ['127.0.0.1', 'client'],
+  ['192.0.2.7', undefined],
+])('with a peer at %s, the user who needs no password is %s', async ([host, name]) => {
+  const clients = [{ ...ADMINISTRATOR, friendlyName: 'My.IronRSLStore.client' }];
+  const { server } = await serve({ clients, servers: [SERVERS[0], { ...SERVERS[1], host }] });
+  expect(server.access.localUser?.name).toBe(name);
 });
 
 test('the Redis port connects to a new member that only its own server announces', async () => {

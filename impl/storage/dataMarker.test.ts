@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { dirname, join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { perTestFolder } from '../../harness/dev/testing/testFolder.ts';
 import { DataMarker } from './dataMarker.ts';
 
@@ -21,4 +21,15 @@ test('a marker without a host and a log number applies to any key and any state 
   expect(() => marker.requireLatest({ id: 'other', lastLog: 9 }, 'folder')).toThrow(
     'has another store',
   );
+});
+
+test("the marker in the user's home applies only to other copies of the key", () => {
+  vi.stubEnv('XDG_STATE_HOME', dirname(keyFile));
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const copy = `${keyFile}.copy`;
+  for (const file of [keyFile, copy]) writeFileSync(file, 'key');
+  const marker = new DataMarker(keyFile, 'a1');
+  marker.writeInHome({ id: 'store', lastLog: 3 }, 'folder', true);
+  expect(() => marker.requireAbsent('folder')).not.toThrow();
+  expect(() => new DataMarker(copy, 'a1').requireAbsent('folder')).toThrow('without its data');
 });

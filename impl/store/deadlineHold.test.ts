@@ -10,7 +10,7 @@ afterEach(() => void vi.useRealTimers());
 const NEXT = 5;
 const newMessage = (request = { type: 'get', key: 'k' }) => requestMessage(encodeRequest(request));
 
-function server({ leads = true, hasCaughtUp = true, isConnected = true } = {}) {
+function server({ leads = true, hasCaughtUp = true, isConnected = true, hasExecuted = true } = {}) {
   const time = new StoreTime();
   const replica = {
     leads,
@@ -29,7 +29,7 @@ function server({ leads = true, hasCaughtUp = true, isConnected = true } = {}) {
   const readiness = { hasCaughtUp: vi.fn(() => hasCaughtUp) };
   const hold = new DeadlineHold(requests, readiness, () => replica);
   hold.check();
-  replica.executor.operationsComplete++;
+  if (hasExecuted) replica.executor.operationsComplete++;
   hold.check();
   /** Returns a function that checks whether the host has received the message. */
   const receive = (src = 'client', bytes = newMessage()) => {
@@ -202,4 +202,9 @@ test.for([
     time.wall = Date.now() - 600_000;
     expect(isReceived()).toBe(false);
   }
+});
+
+test('a follower that has executed nothing since its start does not trust its readiness', () => {
+  const { receive } = server({ leads: false, isConnected: false, hasExecuted: false });
+  expect(receive()()).toBe(false);
 });

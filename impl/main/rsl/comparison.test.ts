@@ -133,6 +133,16 @@ test('a split survives a restart of all servers, and reaches a server that has m
   );
 });
 
+test('a split lasts while the replica that differs is silent', () => {
+  const { cluster, comparisons, deposit } = compare({ limit: 1 }, {});
+  deposit(5);
+  seconds(2);
+  comparisons[1].close();
+  deposit(5);
+  seconds(60);
+  expect(cluster.hosts[0].policy.splitReason()).toMatch(/no majority for one state/);
+});
+
 test('an outvoted replica casts no doubt on a healthy one while the third is down', () => {
   const { cluster, comparisons, deposit, health, warnings } = compare({}, {}, {});
   deposit(5);

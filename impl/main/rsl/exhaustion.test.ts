@@ -210,6 +210,17 @@ test('a replica that has abstained gets a snapshot from peers that know of no do
   expect(sums()).toEqual(['6', '6', '6']);
 });
 
+test('without a doubt, the earlier hook decides which peers need a snapshot', () => {
+  const { cluster, networks, call, run } = deploy([10, 10, 10]);
+  call(1);
+  run(5000);
+  const [replica] = cluster.hosts;
+  const peers = cluster.ids.slice(1);
+  replica.policy.needsSnapshot = (id) => id === peers[0];
+  new ExhaustionAgreement(replica, networks[0], {});
+  expect(peers.map((id) => replica.policy.needsSnapshot(id))).toEqual([true, false]);
+});
+
 test('a replica alone is not ready, answers nothing, and saves no checkpoint', () => {
   const { cluster, run, running, stack } = deploy([10, 10, 10]);
   const [leader] = cluster.hosts;

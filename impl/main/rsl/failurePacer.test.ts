@@ -188,6 +188,15 @@ test.for([
   expect([turnsOfBurst(), turnsOfBurst()]).toEqual(turns);
 });
 
+test('a success in the same batch does not spare a client the pause after its failure', () => {
+  const server = pacedServer(1);
+  server.finish(server.send('02', 'ok'));
+  const batch = [...server.send('01', 'fail', 5), ...server.send('01', 'ok')];
+  server.finish(batch);
+  const bytes = marshal({ type: 'request', seqno: 9, request: Buffer.from('ok') });
+  expect(['01', '02'].map((src) => server.pacer.mustWait({ src, bytes }))).toEqual([true, false]);
+});
+
 test('a client that always has a write pending does not shut out another', () => {
   const server = pacedServer();
   const stream = () => {

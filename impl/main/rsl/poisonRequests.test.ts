@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { SimulatedDisk } from '../../../harness/simulator/hosts/simulatedDisk.ts';
 import { PoisonRequests } from './poisonRequests.ts';
 
@@ -34,4 +34,24 @@ test('a skip that may have been answered stands', () => {
   const restart = crashedReplica();
   expect([restart(), restart(), restart()]).toEqual(['ends', 'ends', 'skips']);
   expect(restart({ isFatal: false, hasAnswered: true })).toBe('skips');
+});
+
+test('once the suspect has been executed, later operations write nothing', () => {
+  const disk = new SimulatedDisk();
+  const executor = { operationsComplete: 7, decided: { batch: { requests: [{ request }] } } };
+  const options = { disk, hasCrashed: true, mayHaveAnswered: () => false };
+  const start = () => {
+    const policy = {};
+    new PoisonRequests({ policy, executor }, options);
+    policy.beforeExecution();
+    return policy;
+  };
+  start();
+  const policy = start();
+  policy.beforeRequest(request);
+  policy.withholds({});
+  const create = vi.spyOn(disk, 'create');
+  executor.operationsComplete++;
+  policy.beforeExecution();
+  expect([policy.beforeRequest(request), create.mock.calls]).toEqual([undefined, []]);
 });

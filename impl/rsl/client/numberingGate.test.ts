@@ -41,6 +41,14 @@ test('an idle program is not paused, but a blocked one is, and one on a sleeping
   expect(steps.map((step) => [step(), pauses.count() - before][1])).toEqual([0, 1, 2]);
 });
 
+test('without clients there are no ticks, and their absence is no pause', () => {
+  stop();
+  const before = pauses.count();
+  vi.advanceTimersByTime(60_000);
+  expect(pauses.count()).toBe(before);
+  stop = pauses.watch();
+});
+
 test('the clock stands still in a pause, except for one tick', () => {
   const before = awakeTimers.now();
   pause();
@@ -106,6 +114,14 @@ test.for([
   gate.passes();
   pause();
   expect([await catchUp(0), await catchUp(server, waitMs)]).toEqual([0, 1]);
+});
+
+test('half of the servers are no majority', async () => {
+  const { gate, network, catchUp } = gateOfThree();
+  network.names.push('d');
+  gate.passes();
+  pause();
+  expect([await catchUp(0), await catchUp(1), await catchUp(2)]).toEqual([0, 0, 1]);
 });
 
 test('a client that closes sends its requests at once', () => {
