@@ -150,7 +150,7 @@ describe('a service with client keys', () => {
     await service.startAll((number) => (number === 2 ? [`resp=${port}`] : []));
     const redis = await RespClient.connect('127.0.0.1', port);
     onTestFinished(() => redis.close());
-    await expect.poll(() => redis.send(['SET', '1', 'a']), { timeout: 60_000 }).toBe('OK');
+    await expect.poll(() => redis.send(['SET', '1', 'a'])).toBe('OK');
   });
 });
 

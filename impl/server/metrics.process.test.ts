@@ -52,7 +52,7 @@ async function startAll(type: ServiceType, options: readonly string[] = []) {
 test('replicas count the requests of clients and report readiness', async () => {
   const { service, servers, ports, fetchAll, sum } = await startAll('IronRSLKV');
   const ready = ['ok\n', 'ok\n', 'ok\n'];
-  await expect.poll(() => fetchAll('/readyz'), { timeout: 60_000 }).toEqual(ready);
+  await expect.poll(() => fetchAll('/readyz')).toEqual(ready);
   const client = await KvClient.connect(service.serviceFile);
   for (let count = 0; count < 100; count++) await client.set('key', `${count}`);
   client.close();
@@ -62,9 +62,7 @@ test('replicas count the requests of clients and report readiness', async () => 
   expect((await fetchAll('/metrics')).join()).toContain('{action="hearHeartbeat"}');
   await Promise.all(servers.slice(1).map((server) => server.stop('SIGKILL')));
   const [first = 0] = ports;
-  await expect
-    .poll(() => fetchText(first, '/readyz'), { timeout: 60_000 })
-    .toMatch(/too few to serve/);
+  await expect.poll(() => fetchText(first, '/readyz')).toMatch(/too few to serve/);
   // A restart would not help this server.
   expect(await fetchText(first, '/livez')).toBe('ok\n');
 });
@@ -100,9 +98,7 @@ test.each<[ServiceType, Fill, number]>([
   const { service, servers, fetchAll, sum } = await startAll(type, ['storebytes=100000']);
   await fill(service.serviceFile, 120, new Uint8Array(1_000));
   const warning = /The store rejects writes/;
-  await expect
-    .poll(() => servers.filter(({ stderr }) => warning.test(stderr)).length, { timeout: 60_000 })
-    .toBe(count);
+  await expect.poll(() => servers.filter(({ stderr }) => warning.test(stderr)).length).toBe(count);
   expect(await sum('ironfleet_store_budget_bytes')).toBe(300_000);
   expect(await sum('ironfleet_store_bytes')).toBeGreaterThan(90_000 * count);
   const { storeBytes, writesRefused } = JSON.parse((await fetchAll('/status'))[0] ?? '');

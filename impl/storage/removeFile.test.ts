@@ -25,7 +25,7 @@ test.skipIf(LACKS.symbolicLinks)(
 
     for (const name of ['hard', 'symbolic', 'plain']) removeFile(join(folder, name));
     expect(fs.readdirSync(folder).sort()).toEqual(['copy', 'target']);
-    await expect.poll(() => fs.fstatSync(file).size, { timeout: 20_000 }).toBe(MEBIBYTE);
+    await expect.poll(() => fs.fstatSync(file).size).toBe(MEBIBYTE);
     for (const name of ['copy', 'target'])
       expect(fs.statSync(join(folder, name)).size).toBe(5 * MEBIBYTE);
   },

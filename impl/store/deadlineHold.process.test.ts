@@ -32,7 +32,7 @@ async function expectExpiry(count: number, rounds: readonly (readonly number[])[
   };
   const [writer, reader] = [await connect(), await connect()];
   await expect
-    .poll(() => writer.ask({ type: 'revisionOf', key: '' }, UNTIL_ANSWERED), { timeout: 60_000 })
+    .poll(() => writer.ask({ type: 'revisionOf', key: '' }, UNTIL_ANSWERED))
     .toEqual({ type: 'notFound' });
   for (const killed of rounds) {
     const deadline = Date.now() + 300;

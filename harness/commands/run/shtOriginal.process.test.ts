@@ -80,7 +80,7 @@ describe("the original's client", () => {
       await client.command(0, shardBytes(125n, 175n, recipient));
       const redirect = Buffer.concat([word(3), word(150n), framed(Buffer.from(hash, 'hex'))]);
       const getFromFirstHost = async () => (await client.request(0, getBytes(150n), true)).inner;
-      await expect.poll(getFromFirstHost, { timeout: 60_000 }).toEqual(redirect);
+      await expect.poll(getFromFirstHost).toEqual(redirect);
       // Each host's sequence numbers start at one.
       const reply = await client.request(1, getBytes(150n), true);
       expect(reply).toEqual({ seqno: 1n, inner: replyBytes(150n, value) });

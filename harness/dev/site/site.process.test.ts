@@ -100,7 +100,7 @@ test('a counterexample is shown as a diagram, or as a table without scripts', as
 test("on a phone a step's verdict fits on one line", async () => {
   const page = await open('why/promise.html', PHONE);
   const height = async () => (await page.locator('.step.refused .spec').boundingBox())?.height;
-  await expect.poll(height, { timeout: 60_000 }).toBeLessThan(30);
+  await expect.poll(height).toBeLessThan(30);
 });
 
 test('the counterexample of an invariant is fetched only when it is expanded', async () => {
@@ -172,7 +172,7 @@ test('the guide or the definition is the first result', async () => {
     ['storebytes', /commands\/.*#options/],
   ] as const) {
     await page.getByRole('searchbox').fill(query);
-    await expect.poll(() => first.getAttribute('href'), { timeout: 60_000 }).toMatch(link);
+    await expect.poll(() => first.getAttribute('href')).toMatch(link);
   }
 });
 

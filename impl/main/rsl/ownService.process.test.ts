@@ -132,10 +132,10 @@ test('after a crash, changed code takes the state of an idle peer', {
   for (let count = 0; count < 8; count++) await deposit(1);
   const file = `${data(3)}.backup`;
   const backUp = async () => (await ironfleet('backup', data(3), file, '--overwrite')).code;
-  await expect.poll(backUp, { timeout: 60_000 }).toBe(0);
+  await expect.poll(backUp).toBe(0);
   await crashed.stop('SIGKILL');
   const changed = await start(3, { requestsVersion: 2 }, 'window=4');
-  await expect.poll(backUp, { timeout: 60_000 }).toBe(0);
+  await expect.poll(backUp).toBe(0);
   expect((await changed.stop()).stdout).toMatch(/adoptState 1\b/);
 });
 
@@ -197,11 +197,9 @@ test('a new version rolls out, and back until all servers have it', {
     await servers[number - 1].stop();
     expect([await deposit(1), await depositNew()]).toEqual([++balance, 'ServersOutdatedError']);
     servers[number - 1] = await run(number, version);
-    await expect
-      .poll(async () => (await ironfleet('status', service.serviceFile)).code, { timeout: 60_000 })
-      .toBe(0);
+    await expect.poll(async () => (await ironfleet('status', service.serviceFile)).code).toBe(0);
   }
-  await expect.poll(depositNew, { timeout: 60_000 }).toBe(balance);
+  await expect.poll(depositNew).toBe(balance);
   for (const server of servers) await server.stop();
   expect(await ironfleet('check-trace', program, ...service.traceFiles)).toMatchObject({ code: 0 });
 });
@@ -238,9 +236,7 @@ test('status names a replica that has diverged, and the service goes on', {
   const servers = await Promise.all([start(1, {}), start(2, {}), start(3, { limit: 500 })]);
   await deposit(900);
   for (const server of servers)
-    await expect
-      .poll(() => server.stderr, { timeout: 60_000 })
-      .toMatch(/majority disagrees with \S+server3\./);
+    await expect.poll(() => server.stderr).toMatch(/majority disagrees with \S+server3\./);
   const { code, stdout } = await ironfleet('status', service.serviceFile);
   expect([code, stdout.match(/server\d(?=.*has diverged)/g)]).toEqual([1, ['server3']]);
   expect([1, 901]).toContain(await deposit(1));
@@ -264,7 +260,7 @@ test('restarts under load raise no alarm, and leave legal traces and data', {
     for (const index of servers.keys()) {
       results.push(await servers[index].stop(signal));
       servers[index] = await run(index + 1);
-      await expect.poll(() => balance, { timeout: 60_000 }).toBeGreaterThan(balance + 20);
+      await expect.poll(() => balance).toBeGreaterThan(balance + 20);
     }
   }
   isLoaded = false;

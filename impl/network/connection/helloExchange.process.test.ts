@@ -299,5 +299,5 @@ test('a new store is admitted although the hello that confirms it is behind a fu
   const stores = storesOf(0);
   stores.onPeerReport = () => stores.admitBy([endPoint(1)]);
   newcomer.announce.data({ stores: stores });
-  await expect.poll(() => stores.isAdmitted, { timeout: 10_000 }).toBe(true);
+  await expect.poll(() => stores.isAdmitted).toBe(true);
 });

@@ -32,7 +32,7 @@ describe.each(KEY_KINDS)('with %s keys', (keys) => {
     const key = readCredentials(service.administratorFile(1));
     const administrator = await RslAdministrator.connect(service.identity, { key });
     const statusOfThird = async () => (await administrator.survey()).servers.get(2)?.status;
-    await expect.poll(statusOfThird, { timeout: 30_000 }).toBeDefined();
+    await expect.poll(statusOfThird).toBeDefined();
     servers[2]?.pause();
     expect(await statusOfThird()).toBeUndefined();
     // With stopped timers, a poll that waits for the silent server never ends.
@@ -40,7 +40,7 @@ describe.each(KEY_KINDS)('with %s keys', (keys) => {
     expect(await statusOfThird()).toBeUndefined();
     after.mockRestore();
     servers[2]?.resume();
-    await expect.poll(statusOfThird, { timeout: 30_000 }).toBeDefined();
+    await expect.poll(statusOfThird).toBeDefined();
     administrator.close();
   });
 
