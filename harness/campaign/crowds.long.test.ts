@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { decode, encode } from '../../impl/framework/messageBytes.ts';
+import { byTier } from '../dev/testing/tiers.ts';
 import { defineMessages, defineSystem } from '../models/defineSystem.ts';
 import { campaignAt, type System } from '../models/system.ts';
 import { runBatch } from './batch.ts';
@@ -125,11 +126,17 @@ function run(system: System) {
 }
 
 describe('an implementation with a window', () => {
-  it.each([16, 64])('is refused if it loses a write when %i wait', (window) => {
-    const { text } = run(groupCommit({ window, remembersDropped: true }));
-    expect(text).toContain('clients get answers');
-    expect(text).toContain("list 'many clients' under `impossible`");
-  });
+  const windows = byTier({ gate: [16], deep: [64] });
+
+  it.each(windows)(
+    'is refused if it loses a write when %i wait',
+    { tags: ['scaled'] },
+    (window) => {
+      const { text } = run(groupCommit({ window, remembersDropped: true }));
+      expect(text).toContain('clients get answers');
+      expect(text).toContain("list 'many clients' under `impossible`");
+    },
+  );
 
   it('is refused if it throws when that is full', () => {
     expect(run(groupCommit({ slots: 16 })).text).toContain('no free slot');
@@ -149,7 +156,7 @@ describe('a bound on the clients', () => {
     ['an invariant', { maxWaiting: 4 }],
     ['an invariant on which the implementation relies', { maxWaiting: 4, slots: 4 }],
     ['a table of sessions', { sessions: 4 }],
-  ])('is only noted if the description has %s', (_, variant) => {
+  ])('is only noted if the description has %s', { tags: ['deep'] }, (_, variant) => {
     const { text, notes } = run(groupCommit(variant));
     expect(text).toBeUndefined();
     expect(notes).toEqual([expect.stringContaining('the description itself fails')]);

@@ -31,9 +31,9 @@ const HOST_RUNS = {
   'lock protocol': 100,
   'primary-backup impl': 20,
   'primary-backup protocol': 20,
-  'rsl impl': byTier({ gate: 16, deep: 40 }),
+  'rsl impl': byTier({ gate: 6, deep: 40 }),
   'rsl protocol': 20,
-  'sht impl': byTier({ gate: 24, deep: 60 }),
+  'sht impl': byTier({ gate: 8, deep: 60 }),
   'sht protocol': 40,
 };
 const SERVER_RUNS = {

@@ -7,6 +7,7 @@ import { parseFailure } from '../../campaign/behaviour/failure.ts';
 import { explainFailure } from '../../campaign/counterexamples/explainFailure.ts';
 import { notesIn } from '../../campaign/coverage/gaps.ts';
 import { formatLargest } from '../../campaign/largeNumbers.ts';
+import { byTier } from '../../dev/testing/tiers.ts';
 import { defineMessages, defineSystem } from '../defineSystem.ts';
 import { campaignAt, type System } from '../system.ts';
 
@@ -226,7 +227,7 @@ describe('an implementation that overflows', () => {
     ['throws its own error', { store: guard }],
     ['throws for a counter that it copies', { store: guard, hasOwner: true }],
     ['saturates', { store: (term) => Math.min(term, 0xffff) }],
-  ])('is refused if it %s', (_, variant) => {
+  ])('is refused if it %s', { tags: ['deep'] }, (_, variant) => {
     expect(runLong(terms(variant)).text).toContain('The description allows 65,536');
   });
 
@@ -260,7 +261,7 @@ describe('a counter that advances only with real work', () => {
   it.each<[string, Replication, RegExp]>([
     ['sent in 12 bits', { send: (index) => index & 0xfff }, /4096/],
     ['stored modulo 10,000', { store: (index) => index % 10_000 }, /expected {2}(?:9999|10000)/],
-  ])('is refused if it is %s', (_, variant, expected) => {
+  ])('is refused if it is %s', { tags: ['deep'] }, (_, variant, expected) => {
     expect(runLong(replication(variant), false).text).toMatch(expected);
   });
 
@@ -353,19 +354,21 @@ describe('a primary that keeps entries until both backups have them', () => {
 });
 
 describe('a mismatch after a leap', () => {
-  it.each([4_096, 5_000, 10_000, 300_000, 2 ** 20])('is a violation modulo %i', (modulus) => {
+  const moduli = byTier({ gate: [4_096, 10_000], deep: [5_000, 300_000, 2 ** 20] });
+
+  it.each(moduli)('is a violation modulo %i', { tags: ['scaled'] }, (modulus) => {
     for (const hasOwner of [false, true]) {
       const { text } = runLong(terms({ store: (term) => term % modulus, hasOwner }), false);
       expect(text).toContain(`The description allows ${showCount(modulus)}`);
     }
   });
 
-  it('is no violation if an invariant states the modulus as a bound', () => {
+  it('is no violation if an invariant states the modulus as a bound', { tags: ['deep'] }, () => {
     const variant = { store: (term: number) => term % 100_000, max: 99_999 };
     expect(runLong(terms(variant)).text).toBeUndefined();
   });
 
-  it('is otherwise noted in the verdict', () => {
+  it('is otherwise noted in the verdict', { tags: ['deep'] }, () => {
     const { tally, text } = runLong(terms({ store: (term) => Math.min(term, 123_456) }));
     expect(text).toBeUndefined();
     expect(notesIn(tally.exercised)[0]).toMatch(/^with `term.term` raised to 999,99\d, the impl/);
@@ -419,7 +422,7 @@ describe('a correct implementation', () => {
     expect(runLong(terms({ store, max: 100_000 })).text).toContain('allows 65,536');
   });
 
-  it('is not refused if a leap skips its bound', () => {
+  it('is not refused if a leap skips its bound', { tags: ['deep'] }, () => {
     const next = (term: number): number => (term === 54_321 ? 0 : term + 1);
     for (const hasOwner of [false, true])
       expect(runLong(terms({ next, store: in16Bits, hasOwner })).text).toBeUndefined();

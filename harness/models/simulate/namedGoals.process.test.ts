@@ -70,7 +70,7 @@ const LOTTERY = `import { defineSystem } from 'ironfleet/harness';
     invariants: { valid: ({ hosts }) => hosts[0].state.ticket < tickets.length },
     sometimes: { wins: ({ hosts }) => hosts[0].state.ticket === 0 } });`;
 
-test('a default campaign is longer only if it has missed a goal', () => {
+test('a default campaign is longer only if it has missed a goal', { tags: 'deep' }, () => {
   const lucky = campaign(LOTTERY, '--steps 20', '--seed 1');
   expect([lucky.status, lucky.stdout]).toEqual([0, expect.stringContaining('of 600 behaviours')]);
 

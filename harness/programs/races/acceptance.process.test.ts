@@ -64,7 +64,7 @@ test.for([
   [`concurrent: ['POST /prefixed'], ${INVOICES}`, "ignore: ['GET /invoices.body.label']"],
   [`concurrent: ['POST /encoded'], ${INVOICES}`, "ignore: ['GET /invoices.body.label']"],
   [`concurrent: ['POST /plain'], ${INVOICES}`, "ignore: ['GET /invoices.body.invoiceNumber']"],
-])('%s is refused until it has %s', async ([requests, offer]) => {
+])('%s is refused until it has %s', { tags: 'deep' }, async ([requests, offer]) => {
   const verdict = await verdictOf(requests);
   expect(verdict).toMatch(/^refused: /);
   expect(offerIn(verdict)).toBe(offer);

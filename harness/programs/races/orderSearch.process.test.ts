@@ -67,7 +67,9 @@ test.for([
   else expect(seen).not.toContain('b1,a1,a2,a3,b2');
 });
 
-test('a request stays ordered if its immediates run together with those of other work', async () => {
+test('a request stays ordered if its immediates run together with those of other work', {
+  tags: 'deep',
+}, async () => {
   const handler = `async '/'() {
     for (let step = 0; step < 6; step++) { await new Promise(setImmediate); await post('http://other'); }
     return [200];
