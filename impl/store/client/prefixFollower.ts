@@ -64,6 +64,8 @@ export class PrefixFollower {
   #revision = 0;
   #advanced = Promise.withResolvers<void>();
   #isLoaded = false;
+  /** Whether the list and all delivered commits are published. */
+  #isPublished = false;
   #listed: CacheUpdate['listed'];
   /** The changes that are not published yet. */
   readonly #changed = new Map<KeyName, StoreValue | undefined>();
@@ -113,9 +115,13 @@ export class PrefixFollower {
   /** Resolves to true when the published state has all changes up to a revision, or to false if the follower stops. */
   async publishes(revision: number): Promise<boolean> {
     if (!(await this.#reaches(revision))) return false;
-    const isPending = () => !this.#isLoaded || this.#listed !== undefined || this.#omitted.size > 0;
+    const isPending = () => !this.#isPublished || this.#isRolledBack;
     while (isPending() && !this.#stopping.signal.aborted) await this.#advanced.promise;
     return !isPending();
+  }
+
+  get #isRolledBack(): boolean {
+    return this.#rollbacks !== this.#source.requests.client.rollbacks.count;
   }
 
   async #load(): Promise<void> {
@@ -185,6 +191,7 @@ export class PrefixFollower {
   }
 
   #publishIfComplete(): void {
+    this.#isPublished = false;
     for (const [name, revision] of this.#omitted) {
       const read = this.#longValues.get(name);
       if (read?.revision !== revision) return;
@@ -193,11 +200,11 @@ export class PrefixFollower {
     }
     this.#longValues.clear();
     if (!this.#isLoaded || this.#options.signal.aborted) return;
-    if (this.#rollbacks !== this.#source.requests.client.rollbacks.count)
-      throw new ChangesForgottenError(this.#revision, ROLLED_BACK);
+    if (this.#isRolledBack) throw new ChangesForgottenError(this.#revision, ROLLED_BACK);
     this.#publish({ revision: this.#revision, listed: this.#listed, changed: this.#changed });
     this.#listed = undefined;
     this.#changed.clear();
+    this.#isPublished = true;
   }
 }
 

@@ -46,6 +46,8 @@ export class StoreCache {
   #values = new Map<KeyName, StoreValue>();
   #sorted: readonly StoreEntry[] | undefined;
   #revision = 0;
+  /** The client's count of rollbacks at the last update. Revisions are comparable only while it stays the same. */
+  #rollbacks = 0;
   #updateCount = 0;
   /** Resolved at the next update, and when a follower stops. */
   #next = Promise.withResolvers<void>();
@@ -107,7 +109,9 @@ export class StoreCache {
   /** Waits until the cache has every change that was made before this call, such as the program's own writes. */
   async catchUp(): Promise<void> {
     const revision = await this.#source.store.revision();
-    while (this.#revision < revision || this.#failure !== undefined) {
+    const { rollbacks } = this.#source.requests.client;
+    const isBehind = () => this.#revision < revision || this.#rollbacks !== rollbacks.count;
+    while (isBehind() || this.#failure !== undefined) {
       const next = this.#nextWhileOpen();
       // A follower that fails is replaced, or its error becomes the cache's.
       const published = this.#follower?.publishes(revision).catch(() => false);
@@ -164,6 +168,7 @@ export class StoreCache {
       else this.#values.set(name, value);
     }
     this.#revision = revision;
+    this.#rollbacks = this.#source.requests.client.rollbacks.count;
     this.#sorted = undefined;
     this.#updateCount++;
     this.#notify();

@@ -12,11 +12,14 @@ import { ChangesForgottenError } from './storeWatch.ts';
 
 /** A client of a state machine. `beforeRequest` lets other clients act, and a poll waits for the next `write`. */
 function connect(limits = {}) {
-  const machine = storeServiceWithLimits({ ...LIMITS, ...limits }).initialize();
-  machine.version = LATEST_VERSION;
+  const emptyMachine = () =>
+    Object.assign(storeServiceWithLimits({ ...LIMITS, ...limits }).initialize(), {
+      version: LATEST_VERSION,
+    });
+  let machine = emptyMachine();
   const closing = new AbortController();
   const parked = [];
-  const server = { now: 0, isDenying: false, beforeRequest() {} };
+  const server = { now: 0, isDenying: false, rollbacks: { count: 0 }, beforeRequest() {} };
   const answer = (request) =>
     server.isDenying ? encodeReply({ type: 'denied' }) : machine.handleRequest(request);
   const wake = () => {
@@ -36,7 +39,7 @@ function connect(limits = {}) {
   const store = new StoreClient({
     closed: closing.signal,
     close: () => closing.abort(),
-    rollbacks: { count: 0 },
+    rollbacks: server.rollbacks,
     timers: { now: () => server.now, after: () => () => {} },
     async submit(request) {
       await nextTurn();
@@ -55,8 +58,12 @@ function connect(limits = {}) {
     );
     wake();
   };
+  const rollBack = () => {
+    machine = emptyMachine();
+    server.rollbacks.count++;
+  };
   onTestFinished(() => store.close());
-  return { store, machine, server, write };
+  return { store, machine, server, write, rollBack };
 }
 
 const set = (key, value = '') => ({ type: 'set', key, value });
@@ -255,6 +262,32 @@ describe('a cache', () => {
     await store.set('c/k', 'v');
     await cache.catchUp();
     expect([cache.size, `${cache.get('c/k')}`, cache.revision]).toEqual([1, 'v', 2]);
+  });
+
+  test.for([1, 2, 3])(
+    'has a long value after catchUp, if request %i reveals a rollback',
+    async (revealing) => {
+      const { store, server, write } = connect(SMALL);
+      const cache = await store.cache();
+      let requests = 0;
+      server.beforeRequest = () => {
+        if (++requests === revealing) server.rollbacks.count++;
+      };
+      const caughtUp = cache.catchUp();
+      write(set('k', 'a long value'));
+      await caughtUp;
+      expect(`${cache.get('k')}`).toBe('a long value');
+    },
+  );
+
+  test('has the own write after catchUp, although a rollback has lowered the revision', async () => {
+    const { store, write, rollBack } = connect();
+    for (const key of ['a', 'b', 'c']) write(set(key, 'lost'));
+    const cache = await store.cache();
+    rollBack();
+    write(set('k', 'v'));
+    await cache.catchUp();
+    expect(shown(cache.entries())).toBe('k=v');
   });
 
   test('that may no longer read throws, instead of staying stale', async () => {
