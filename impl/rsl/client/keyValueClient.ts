@@ -32,6 +32,7 @@ import {
 export class KvClient {
   /** The underlying connection, which has the counters and knows the leader. */
   readonly client: RslClient;
+  #writeCount = 0;
 
   /** Wraps a connected client. */
   constructor(client: RslClient) {
@@ -49,6 +50,7 @@ export class KvClient {
   /** Returns the key's value, or `undefined` if the key does not exist. */
   async get(key: Text, options?: SubmitOptions): Promise<string | undefined> {
     const request = getRequest(key);
+    const earlierWrites = this.#writeCount;
     for (;;) {
       try {
         const reply = await this.#submit(request, { ...options, reads: true });
@@ -56,8 +58,8 @@ export class KvClient {
         if (reply.type === 'getUnfound') return undefined;
         throw unexpected('get', reply);
       } catch (error) {
-        // A read is safe to retry.
-        if (!(error instanceof FateUnknownError)) throw error;
+        // A read can be repeated, unless it might then see a write that was called after it.
+        if (!(error instanceof FateUnknownError) || this.#writeCount > earlierWrites) throw error;
       }
     }
   }
@@ -67,6 +69,7 @@ export class KvClient {
    * with one of at most the same length still succeeds.
    */
   async set(key: Text, value: Text, options?: SubmitOptions): Promise<void> {
+    this.#writeCount++;
     const reply = await this.#submit(setRequest(key, value), options);
     if (reply.type === 'setFailure') {
       throw new RequestRefusedError(
@@ -78,6 +81,7 @@ export class KvClient {
 
   /** Deletes a key. Returns true if it existed. */
   async delete(key: Text, options?: SubmitOptions): Promise<boolean> {
+    this.#writeCount++;
     const reply = await this.#submit(deleteRequest(key), options);
     if (reply.type === 'deleteFound') return true;
     if (reply.type === 'deleteUnfound') return false;
