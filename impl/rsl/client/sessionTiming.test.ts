@@ -250,3 +250,16 @@ test('a follower that forwards each request too late does not remain the target'
   });
   expect(sent.at(-1)).toContain('b4 c4');
 });
+
+test.for([
+  ['the first reply, after 300 ms', 300, [1], 'b2'],
+  ['a second reply, after 300 ms', 300, [0, 1], 'b2'],
+  ['a prompt one', 10, [0, 1], 'a2'],
+])('a server that was not asked sends %s', ([, tookMs, servers, next]) => {
+  const { submit, reply, after } = fixture({ retry: 5_000 });
+  submit();
+  expect(after(tookMs)).toBe('a1');
+  for (const server of servers) reply(1, server);
+  submit();
+  expect(after()).toBe(next);
+});
