@@ -86,6 +86,14 @@ test('a quick reply does not narrow the window, even if the server is busy', () 
   expect(windowOf(queue, 5100)).toBe(1000);
 });
 
+test('nor does one between two reports, although it has taken much of a short timeout', () => {
+  const queue = new WaitingRequests();
+  queue.onBusy(5040);
+  queue.onReply(5000, 5080, requestAt(5000, 1, 200));
+  expect(windowOf(queue, 5080, 200)).toBe(1000);
+  expect(queue.shedIfLate(requestAt(5000, 1, 200), 5120)).toBe(false);
+});
+
 test('the replies of one round trip at most double the window', () => {
   const queue = overloaded();
   for (let count = 0; count < 24; count++) queue.onReply(1200, 1200, requestAt(1200, 24));

@@ -9,6 +9,7 @@
  * In an outage, requests time out in the same way. But the service is then silent, and may be quick when it returns. So
  * the time that a request has spent in an outage never counts.
  */
+import { REPORT_INTERVAL_MS } from '../network/peers/progressReports.ts';
 import { CongestionWindow } from './congestionWindow.ts';
 import type { Sample } from './fixedLatency.ts';
 import { LinkedList, type ListNode } from './linkedList.ts';
@@ -138,8 +139,9 @@ export class WaitingRequests<Request extends Waiting<Request>> {
     const inFlightMs = now - sentAt;
     const sample = this.#sampleOf(request, sentAt, now);
     // A server that reports that it is busy has no outage, so a slow reply shows overload before any timeout.
-    if (sample.isBusy && SAFETY_FACTOR * inFlightMs > sample.timeoutMs)
-      this.#onOverload(sample, now);
+    // But reports outlast their cause, so they say nothing about a reply that is quicker than their interval.
+    const isSlow = inFlightMs >= Math.max(sample.timeoutMs / SAFETY_FACTOR, REPORT_INTERVAL_MS);
+    if (sample.isBusy && isSlow) this.#onOverload(sample, now);
     this.#onSignOfLife(now);
     this.#wasReplyLate = false;
     this.#window.onReply(sample, answered, now);
