@@ -59,6 +59,7 @@ export class CongestionWindow {
   onOverload(sample: Sample, now: number): void {
     this.#msPerRequest = Math.max(this.#msPerRequest, this.#queuedMsPerRequest(sample));
     this.#overloadedAt = now;
+    if (sample.isBusy) this.#doublingTimeouts = DOUBLING_TIMEOUTS.reported;
     this.#missedTimeoutMs = Math.max(this.#missedTimeoutMs, sample.timeoutMs);
   }
 

@@ -61,6 +61,24 @@ test('a slow reply narrows the window only if the server has reported that it is
   expect(windowOf(queue, 1200)).toBe(4);
 });
 
+test('that window opens soon, if no further report follows', () => {
+  const queue = new WaitingRequests();
+  queue.onBusy(1000);
+  queue.onReply(600, 1200, requestAt(600, 12));
+  expect(windowOf(queue, 1200 + 2 * TIMEOUT)).toBe(1000);
+});
+
+test('an urgent request is neither held back nor shed', () => {
+  const fateOf = (isUrgent) => {
+    const request = { ...requestAt(100), isUrgent };
+    return [overloaded().mayJoin(request, 50, 1200), overloaded().shedIfLate(request, 1200)];
+  };
+  expect([fateOf(false), fateOf(true)]).toEqual([
+    [false, true],
+    [true, false],
+  ]);
+});
+
 test('quick replies widen the window', () => {
   const queue = overloaded();
   for (let count = 0; count < 6; count++) queue.onReply(1199, 1200, requestAt(1199));

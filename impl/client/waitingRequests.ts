@@ -18,6 +18,8 @@ interface Waiting<Request> {
   readonly submittedAt?: number;
   /** A request without one is never shed. */
   readonly deadline?: number;
+  /** True if it overtakes the others, and is neither shed nor held back. */
+  readonly isUrgent?: boolean;
   /** The request's node in the queue. */
   entry?: ListNode<Request> | undefined;
   /** How many requests were in flight when it left the queue, itself included. */
@@ -67,21 +69,18 @@ export class WaitingRequests<Request extends Waiting<Request>> {
     return Math.floor(this.length / VISITS_PER_MS);
   }
 
+  /** An urgent request goes ahead of the others, but behind the previous urgent one. */
   add(request: Request): void {
     if (this.length === 0) this.#replyMs = 0;
-    request.entry = this.#queue.add(request);
+    if (request.isUrgent) {
+      const previous = this.#lastUrgent?.isListed ? this.#lastUrgent : undefined;
+      request.entry = this.#queue.addAfter(previous, request);
+      this.#lastUrgent = request.entry;
+    } else request.entry = this.#queue.add(request);
   }
 
   addFirst(request: Request): void {
     request.entry = this.#queue.addAfter(undefined, request);
-  }
-
-  /** Adds a request ahead of the others, but behind the previous urgent one. */
-  addUrgent(request: Request): void {
-    if (this.length === 0) this.#replyMs = 0;
-    const previous = this.#lastUrgent?.isListed ? this.#lastUrgent : undefined;
-    request.entry = this.#queue.addAfter(previous, request);
-    this.#lastUrgent = request.entry;
   }
 
   delete(request: Request): void {
@@ -103,6 +102,7 @@ export class WaitingRequests<Request extends Waiting<Request>> {
 
   /** Sheds the request if it has used up most of its time and is unlikely to be answered in the rest. */
   shedIfLate(request: Request, now: number): boolean {
+    if (request.isUrgent) return false;
     const { submittedAt = now, deadline = Number.POSITIVE_INFINITY } = request;
     const leftMs = deadline - now;
     if (leftMs >= Math.min(SAFETY_FACTOR * this.#replyMs, now - submittedAt)) return false;
@@ -113,7 +113,7 @@ export class WaitingRequests<Request extends Waiting<Request>> {
 
   /** True if the request may be sent in addition to those in flight. Only an overloaded service limits that. */
   mayJoin(request: Request, inFlight: number, now: number): boolean {
-    return this.#window.admits(inFlight, timeoutOf(request), now);
+    return request.isUrgent === true || this.#window.admits(inFlight, timeoutOf(request), now);
   }
 
   /** A timeout shows an outage if the service has been silent, and otherwise overload. */

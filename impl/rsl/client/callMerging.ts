@@ -42,7 +42,7 @@ export interface Merging {
   readonly stream?: object;
   /** True if the call need not keep its order, and its caller repeats it after a `FateUnknownError`. */
   readonly isIdempotent?: boolean | undefined;
-  /** True if the call overtakes those that wait, as the renewal of a lock must in a burst. */
+  /** True if the call overtakes those that wait, and is sent even under overload, as the renewal of a lock must be. */
   readonly isUrgent?: boolean | undefined;
 }
 
@@ -55,6 +55,7 @@ export interface QueuedCall
   readonly merging: Merging;
   /** True if the call certainly changes nothing. */
   readonly isRepeatable: boolean;
+  readonly isUrgent: boolean;
   /** Lowered whenever the service rejects a group with this call as a whole. */
   maxGroupSize: number;
   lostReplies: number;
@@ -178,14 +179,14 @@ export class MergingQueue {
       inFlight: 1,
       merging: options,
       isRepeatable: reads && merging !== undefined,
+      isUrgent: merging?.isUrgent === true,
       maxGroupSize: options.merger === undefined ? 1 : Number.POSITIVE_INFINITY,
       lostReplies: 0,
       group: undefined,
       entry: undefined,
     };
     if (this.isEmpty) this.#firstReadsLeft = FIRST_READS;
-    if (options.isUrgent) this.#waiting.addUrgent(call);
-    else this.#waiting.add(call);
+    this.#waiting.add(call);
     this.#alarm.set(deadline);
     this.#sending.schedule();
     return call;
