@@ -143,8 +143,13 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
       const all = steps.filter((step) => matches(step, pattern));
       // An optional field, a further choice or a value that reads alike must not make a complete pattern ambiguous.
       const exact = all.filter((step) => isWhole && formatStep(step) === pattern.source);
+      const withChoices = all.filter(
+        (step) => isWhole && formatStep({ ...step, chose: [] }) === pattern.source,
+      );
       const complete = all.filter((step) => pattern.peer && size(step) === size(pattern));
-      const found = distinct([exact, complete].find(({ length }) => length > 0) ?? all);
+      const found = distinct(
+        [exact, withChoices, complete].find(({ length }) => length > 0) ?? all,
+      );
       if (this.#world.level === 'impl' && found.length > 0)
         return distinct(found.map((step) => ({ ...step, chose: [] })));
       if (found.length > 0) return found;

@@ -46,6 +46,26 @@ test('an implementation receives a packet that its description defers', () => {
   expect(() => system.replay(scenario, { level: 'protocol' })).toThrow('not possible');
 });
 
+test('the order of a set tells two packets apart, also if the line leaves a choice out', () => {
+  const system = defineSystem({
+    name: 'orders',
+    hosts: 1,
+    messages: { ping: { items: { set: 'number' } } },
+    initial: () => ({ first: -1 }),
+    actions: {
+      call({ me, send }) {
+        send(me, { type: 'ping', items: new Set([0, 1]) });
+        send(me, { type: 'ping', items: new Set([1, 0]) });
+      },
+    },
+    on: {
+      ping: ({ message, choose, update }) => update({ first: [...message.items][choose([0])] }),
+    },
+    invariants: { holds: () => true },
+  });
+  system.replay('a call\na receives ping(items Set {1, 0}) from a\nexpect a(first 1)');
+});
+
 test("a saved behaviour has the implementation's own actions, and the client that audits it", () => {
   const campaign = campaignAt(viewstampedHost);
   const [{ config, plan }] = samplesOf(campaign.shapes({ steps: 20 }), { seed: 1, numRuns: 1 });
