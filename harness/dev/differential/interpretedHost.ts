@@ -57,6 +57,12 @@ export function implemented(description: Untyped, options: HostOptions): Untyped
     decode: (bytes) => decode(messages, bytes),
   };
   const codec = format === 'own' ? JSON_FORMAT : table;
+  // JSON_FORMAT keeps a key for an absent field. The description's handlers get none.
+  const hostCodec: Codec = {
+    encode: codec.encode,
+    decode: (bytes) =>
+      format === 'own' ? table.decode(table.encode(codec.decode(bytes))) : table.decode(bytes),
+  };
   const ownName = (field: string): string => (hasOwnState ? OWN_PREFIX + field : field);
   const toModel = (state: object): object => withKeys(state, (key) => key.replace(OWN_PREFIX, ''));
   const durableOf = ({ durable = [] }: Untyped): readonly string[] =>
@@ -69,7 +75,7 @@ export function implemented(description: Untyped, options: HostOptions): Untyped
         configuration.roles?.[name].includes(configuration.me),
       );
       const program = programs[role ?? 'all'];
-      const host = new InterpretedHost(program, configuration, choose, codec, options);
+      const host = new InterpretedHost(program, configuration, choose, hostCodec, options);
       const stored: Untyped = toModel(recovered);
       for (const field of durableOf(program))
         if (field in stored) host.state = { ...host.state, [field]: stored[field] };

@@ -24,7 +24,7 @@ export type KeyField = 'number' | 'boolean' | 'string' | readonly [string, ...st
  * | list | `entries: { list: { term: 'number' }, max: 100 }` | an array |
  * | set | `voters: { set: 'string' }` | `Set` |
  * | map | `match: { map: ['string', 'number'] }` | `Map` |
- * | optional field | `leader: { optional: 'string' }` | `undefined` if absent |
+ * | optional field | `leader: { optional: 'string' }` | if absent or `undefined`, the receiver gets no such key |
  *
  * The elements of a set and the keys of a map are numbers, strings, booleans or enums.
  */
